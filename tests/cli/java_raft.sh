@@ -39,4 +39,11 @@ scenes old.drd old.probes 0 afresh
 "$drd" explain old.drd >out || true
 has '^VERDICT  *unknown'
 has 'old.probes:5 does not fit'
+
+# The added place never has a node. Without drd.test, the agent may warn.
+printf 'at Server.append(entry)\n    of null\n    commit 1\n' | cat "$here/java_raft/server.probes" - >stray.probes
+expect 0 "$drd" simulate --jvm-probes stray.probes -o stray.drd -- \
+    java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData lab.Scenes 0 afresh
+[ "$(cat out err | grep -c 'belongs to no node')" -eq 1 ] || wrong "not one warning"
+grep -q 'stray.probes:25: append was reached' out err || wrong "the warning names another place"
 leave

@@ -169,6 +169,7 @@ struct mailbox {
     uint64_t spin_computes;    /* likewise: ns since the thread's turn began */
     uint64_t thread_pointer;   /* with `registers` */
     struct spin_path spin_path;
+    uint32_t reads_java_applies; /* from `simulator 4` on: JAVA_PLACES_CALL in trace/java.h */
 };
 _Static_assert(LEASE_WORDS >= MAILBOX_THREADS, "every thread may wait");
 

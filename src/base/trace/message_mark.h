@@ -6,6 +6,8 @@
 
 /* These follow enum drd_mark_kind, with room for more public marks. The text of MARK_MESSAGES_END is the reason. */
 enum { MARK_SENT = 64, MARK_RECEIVED, MARK_MESSAGES_END };
+/* A file with `restored` writes the first of these for DRD_MARK_APPLY. a: the index; b: the entry's term. */
+enum { MARK_DELIVERED = MARK_MESSAGES_END + 1, MARK_RESTORED, MARK_APPLIES_END };
 #define MARK_HAS_MESSAGES 0x100 /* in `c` of DRD_MARK_NODE */
 
 /* name, enum raft_type, is a pre-vote, is a heartbeat. Each result follows its request. */

@@ -488,8 +488,10 @@ static void draft_side(struct draft *d, const struct raft_finding *f, size_t i)
                   say_index(i ? f->index : f->first));
         break;
     case RAFT_APPLIED_IN_ORDER:
-        draft_add(d, RANK_VIOLATION, at, "applies index {} after index {}", say_index(f->index),
-                  say_index(side->value));
+        draft_add(d, RANK_VIOLATION, at,
+                  at->how == RAFT_HOW_SNAPSHOT ? "restores a snapshot up to index {} after index {}"
+                                               : "applies index {} after index {}",
+                  say_index(f->index), say_index(side->value));
         break;
     case RAFT_COMMIT_MONOTONIC:
         draft_add(d, RANK_VIOLATION, at, "has commit index {}, after {}", say_index(f->index), say_index(side->value));

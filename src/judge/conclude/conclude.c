@@ -439,7 +439,8 @@ static void old_release_alias(struct conclusion *c, const struct conclusion_run 
 static void old_releases_alias(struct conclusion *c, const struct conclusion_run *run)
 {
     const bool has_mistakes = c->model->findings || c->model->breaks;
-    if (has_mistakes && c->verdict.record.evidence.applies && derived_any(run->store) && !c->verdict.promise)
+    const bool has_probes = derived_any(run->store) || c->hint.has_delivery_marks;
+    if (has_mistakes && c->verdict.record.evidence.applies && has_probes && !c->verdict.promise)
         old_release_alias(c, run, CONCLUSION_OLD_APPLIES);
     if (c->failure.has_changed_output && !c->verdict.promise)
         old_release_alias(c, run, 0);

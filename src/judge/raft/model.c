@@ -437,7 +437,8 @@ static void fact_apply(struct step *s)
         return;
     /* The index in a database commits nothing, and with a pending message the files hold other entries than the node. */
     bool is_only_claimed = s->fact->from_database && (s->fact->loaded || index > n->commit);
-    if (is_only_claimed || pending_replaces(n, index, term)) {
+    /* A restore commits nothing either: the log may still have the entries that the snapshot replaces. */
+    if (is_only_claimed || s->fact->is_restored || pending_replaces(n, index, term)) {
         n->applied = index > n->applied ? index : n->applied;
         return;
     }

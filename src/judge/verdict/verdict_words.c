@@ -232,7 +232,9 @@ static void headline_applied_in_order(const struct verdict *v, const struct raft
 {
     fprintf(out, "applied out of order on ");
     print_nodes(v, f, &f->side[0], out);
-    fprintf(out, ": index %" PRIu64 " after index %" PRIu64, f->index, f->side[0].value);
+    const bool is_restore = f->side[0].witnesses && f->side[0].witness[0].how == RAFT_HOW_SNAPSHOT;
+    fprintf(out, ": %sindex %" PRIu64 " after index %" PRIu64, is_restore ? "a snapshot up to " : "", f->index,
+            f->side[0].value);
 }
 
 /* Side 1 is the second time. */

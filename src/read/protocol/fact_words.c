@@ -229,7 +229,10 @@ static void say_apply(const struct raft_fact *f, enum fact_length length, struct
 {
     static const struct forms one = {{"applies {}", "applies {} (term {})", "applies index {} (term {})"}};
     static const struct forms all = {{"applied to {}", "applied up to {}", "has applied up to index {}"}};
-    sentence_say(out, f->term ? one.text[length] : all.text[length], say_index(f->index), say_term(f->term));
+    static const struct forms restored = {
+        {"restores {}", "restores a snapshot up to {}", "restores its state from a snapshot up to index {}"}};
+    const struct forms *without_term = f->is_restored ? &restored : &all;
+    sentence_say(out, (f->term ? &one : without_term)->text[length], say_index(f->index), say_term(f->term));
     if (f->term && f->entry.text[0] && length != FACT_LABEL) {
         sentence_say(out, ": ");
         say_content(&f->entry, length, out);

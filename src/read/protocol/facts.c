@@ -139,7 +139,8 @@ void facts_encode(const struct raft_fact *f, struct buffer *w)
         f->kind, f->process, f->sequence, f->thread, f->time,
         (uint64_t)f->written | (uint64_t)f->durable << 1 | (uint64_t)f->again << 2 | (uint64_t)f->loaded << 3 |
             (uint64_t)f->cast << 4 | (uint64_t)f->from_database << 5 | (uint64_t)f->deferred << 6 |
-            (uint64_t)f->inside << 7 | (uint64_t)f->is_sampled << 8 | (uint64_t)f->is_unordered << 9, f->term, f->index,
+            (uint64_t)f->inside << 7 | (uint64_t)f->is_sampled << 8 | (uint64_t)f->is_unordered << 9 |
+            (uint64_t)f->is_delivered << 10 | (uint64_t)f->is_restored << 11, f->term, f->index,
         (uint64_t)(int64_t)f->role, f->message != NULL,
     };
     for (size_t i = 0; i < sizeof number / sizeof *number; i++)
@@ -322,6 +323,8 @@ static bool take_fact(struct cursor *c, struct raft_fact *f, struct raft_message
     f->inside = flags >> 7 & 1;
     f->is_sampled = flags >> 8 & 1;
     f->is_unordered = flags >> 9 & 1;
+    f->is_delivered = flags >> 10 & 1;
+    f->is_restored = flags >> 11 & 1;
     f->term = take(c);
     f->index = take(c);
     f->role = (int)(int64_t)take(c);

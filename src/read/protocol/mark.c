@@ -171,6 +171,15 @@ static void mark_state(const struct map *names, struct walk *w, const struct flo
     }
 }
 
+/* The JVM's agent does not read the content of an entry that is applied. */
+static void mark_delivery(struct walk *w, const struct flow_at *at, bool is_restored, const uint64_t value[3],
+                          const struct author *by)
+{
+    struct raft_fact fact = {.kind = RAFT_FACT_APPLY, .text = "0", .is_delivered = true, .is_restored = is_restored};
+    mark_entry(&fact, value[0], is_restored ? 0 : value[1], 0);
+    mark_emit(w, at, by, &fact);
+}
+
 /* --- whose mark it is --- */
 
 struct marks {
@@ -302,6 +311,8 @@ static void mark(void *state, struct walk *w, const struct trace_event *event, c
         mark_emit(w, at, &(struct author){.group = by.group}, &fact);
     } else if (kind == MARK_SENT || kind == MARK_RECEIVED) {
         mark_message(marks, w, at, &by, kind == MARK_SENT, text);
+    } else if (kind == MARK_DELIVERED || kind == MARK_RESTORED) {
+        mark_delivery(w, at, kind == MARK_RESTORED, value, &by);
     } else if (kind == DRD_MARK_EXPECT) {
         condition_keep(conditions, condition_key(at, &by, value[0]), value[1]);
     } else if (client) {

@@ -56,7 +56,7 @@ static inline bool fact_is_deletion(const struct raft_fact *f)
  * entry's content in hex, which is 0 if it was not read. */
 static inline bool fact_is_delivery(const struct raft_fact *f)
 {
-    return f->kind == RAFT_FACT_APPLY && f->text && fact_is_probed(f);
+    return f->kind == RAFT_FACT_APPLY && f->text && (f->is_delivered || fact_is_probed(f));
 }
 
 struct probed;

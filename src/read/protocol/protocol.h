@@ -164,6 +164,8 @@ struct raft_fact {
     bool inside;          /* SENT, RECEIVED: the node at the other end is in the same process */
     bool is_unordered;    /* only clocks tell whether it came before what other nodes did */
     bool is_sampled;      /* the change happened at any time since the node last showed its state, perhaps before a send */
+    bool is_delivered;    /* APPLY: a mark that counts as a delivery; see fact_is_delivery */
+    bool is_restored;     /* APPLY without a term: the state machine has loaded a snapshot up to `index` */
     uint64_t term, index;
     int role;             /* 0 follower, 1 candidate, 2 leader, 3 learner */
     enum fault_kind fault;

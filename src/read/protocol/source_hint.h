@@ -5,10 +5,11 @@
 #include <stdbool.h>
 
 struct source_hint {
-    bool has_words;     /* A message mentions terms or votes. */
-    bool has_vote_call; /* No adapter knew a gRPC method for votes. */
-    bool has_other;     /* An adapter shows Raft, or marks name groups. The generic reader cannot add to those. */
-    bool has_wire;      /* An adapter shows messages between processes. */
+    bool has_words;          /* A message mentions terms or votes. */
+    bool has_vote_call;      /* No adapter knew a gRPC method for votes. */
+    bool has_other;          /* An adapter shows Raft, or marks name groups. The generic reader cannot add to those. */
+    bool has_wire;           /* An adapter shows messages between processes. */
+    bool has_delivery_marks; /* The JVM's agent has reported applies. */
     bool has_lines, has_marks, has_probed_state, has_probed_messages;
 };
 

@@ -278,6 +278,7 @@ static bool may_be_misread(const struct raft_fact *f)
 static void hint_see(struct source_hint *h, const struct raft_fact *f)
 {
     const bool is_raft = f->message ? f->message->type < RAFT_OTHER : f->kind < RAFT_FACT_START;
+    h->has_delivery_marks |= f->is_delivered;
     if (!is_raft || (h->has_other && h->has_wire) || protocol_is_generic(f->protocol))
         return;
     if (source_of(f) == SOURCE_MARKS) {

@@ -37,6 +37,7 @@ static const struct {
     [JVM_TRUNCATE] = {"truncate", 1},
     [JVM_COMMIT] = {"commit", 1},
     [JVM_APPLY] = {"apply", 2},
+    [JVM_RESTORED] = {"restored", 1},
     [JVM_SNAPSHOT] = {"snapshot", 2},
     [JVM_VOTERS] = {"voters", 1},
     [JVM_FORCED] = {"forced", 0},
@@ -269,6 +270,18 @@ static bool message_parse(struct parser *p, struct jvm_statement *s)
     return s->value[JVM_PART_PEER].root || jvm_message_is_result(s->message) || fail(p, "a request needs peer=X");
 }
 
+static unsigned subject_of(enum jvm_word word)
+{
+    switch (word) {
+    case JVM_OF: return 0;
+    case JVM_SEND:
+    case JVM_RECEIVE: return JVM_ABOUT_MESSAGES;
+    case JVM_APPLY:
+    case JVM_RESTORED: return JVM_ABOUT_APPLIES;
+    default: return JVM_ABOUT_STATE;
+    }
+}
+
 static bool statement_parse(struct parser *p, struct word first)
 {
     struct jvm_file *f = p->file;
@@ -286,9 +299,9 @@ static bool statement_parse(struct parser *p, struct word first)
     struct jvm_place *place = &f->place[f->places - 1];
     s->word = word;
     place->statements++;
-    place->has_messages |= jvm_is_message(s);
-    place->has_state |= !jvm_is_message(s) && word != JVM_OF;
-    f->has_messages |= place->has_messages;
+    place->subjects |= subject_of(word);
+    f->has_messages |= jvm_is_message(s);
+    f->has_restores |= word == JVM_RESTORED;
     const bool has_values =
         jvm_is_message(s) ? message_parse(p, s) : expressions_parse(p, s->value, words[word].values);
     return has_values && (!keyword_take(p, "if") || conditions_parse(p, s));

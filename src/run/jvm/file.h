@@ -46,6 +46,7 @@ enum jvm_word {
     JVM_TRUNCATE,
     JVM_COMMIT,
     JVM_APPLY,
+    JVM_RESTORED,
     JVM_SNAPSHOT,
     JVM_VOTERS,
     JVM_FORCED,
@@ -84,6 +85,9 @@ static inline bool jvm_is_message(const struct jvm_statement *s)
     return s->word == JVM_SEND || s->word == JVM_RECEIVE;
 }
 
+/* The agent can do without messages and applies, and still checks the state. */
+enum jvm_subject { JVM_ABOUT_STATE = 1, JVM_ABOUT_MESSAGES = 2, JVM_ABOUT_APPLIES = 4 };
+
 struct jvm_method {
     const char *name;
     size_t parameters;
@@ -95,7 +99,7 @@ struct jvm_place {
     struct jvm_method method;
     struct jvm_method caller; /* without a name: any */
     bool is_after, is_optional;
-    bool has_messages, has_state; /* among its statements */
+    unsigned subjects; /* of its statements: enum jvm_subject */
     size_t first_statement, statements;
     unsigned line;
 };
@@ -109,7 +113,7 @@ struct jvm_file {
     struct jvm_member member[JVM_MEMBERS];
     char names[JVM_NAMES];
     size_t places, statements, members, names_used;
-    bool has_messages;
+    bool has_messages, has_restores;
 
     const char *error; /* NULL if the file is right */
     unsigned error_line;

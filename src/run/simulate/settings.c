@@ -30,6 +30,7 @@ void settings_begin(struct machine *m)
     m->box->spares_workload = m->version >= SIMULATOR_ENDINGS;
     m->box->stamps_waits = m->version >= SIMULATOR_RUNTIMES;
     m->box->counts_calls = m->version >= SIMULATOR_RUNTIMES;
+    m->box->reads_java_applies = m->version >= SIMULATOR_RUNTIMES;
     m->box->paces_work = m->version >= SIMULATOR_INDEPENDENT;
     m->box->polls_briefly = plan_find(plan, PLAN_POLLS) != NULL;
     m->box->polls_gap = m->box->polls_briefly && m->version >= SIMULATOR_LINUX ? SPIN_POLLS_GAP : 0;

@@ -117,6 +117,10 @@ static void put_mark(const struct trace_event *e, int quote, FILE *out)
         fprintf(out, "of %" PRId64 ", ", node);
     if (k >= MARK_SENT && k <= MARK_MESSAGES_END)
         fputs((const char *[]){"send", "receive", "end of messages"}[k - MARK_SENT], out);
+    else if (k == MARK_DELIVERED || k == MARK_RESTORED)
+        fprintf(out, "%s %" PRIu64, k == MARK_RESTORED ? "restored" : "apply", (uint64_t)e->field[1]);
+    else if (k == MARK_APPLIES_END)
+        fputs("end of applies", out);
     else if (mark_is_of_request(k))
         fprintf(out, "%s %" PRId64, (const char *[]){"request", "answer to", "outcome of"}[k - MARK_REQUEST], e->field[1]);
     else

@@ -37,6 +37,8 @@ class JRaftServers implements Scene.Servers {
             public void onApply(Iterator entry) {
                 while (entry.hasNext()) {
                     if (entry.done() != null) entry.done().run(Status.OK());
+                    // This snapshot has an entry that the iterator has not left yet.
+                    if (entry.getIndex() == 5) entry.commitAndSnapshotSync(status -> {});
                     entry.next();
                 }
             }

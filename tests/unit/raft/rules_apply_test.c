@@ -115,6 +115,56 @@ static void applied_after_a_snapshot_from_the_wrong_index(void **state)
     assert_string_equal(said(&break_find(f, RAFT_T23)->says), "s1 applied index 2 again, after it had applied index 2");
 }
 
+static void restore(struct facts *f, unsigned node, uint64_t index)
+{
+    facts_tell(f, node,
+               &(struct raft_fact){.kind = RAFT_FACT_APPLY, .index = index, .entry.index = index, .is_restored = true});
+}
+
+static void deliver(struct facts *f, unsigned node, uint64_t index, uint64_t term)
+{
+    facts_tell(f, node, &(struct raft_fact){.kind = RAFT_FACT_APPLY, .index = index, .term = term,
+                                            .entry = {index, term}, .text = "0", .is_delivered = true});
+}
+
+static void restored_behind_an_entry(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    facts_apply(f, 1, 1, 1, 0);
+    facts_apply(f, 1, 2, 2, 0);
+    restore(f, 1, 1);
+    const uint64_t at = f->sequence[1];
+    facts_apply(f, 1, 2, 2, 0); /* That is right for the restored state. */
+    break_is_at(f, RAFT_T23, 1, at, "s1 restored a snapshot up to index 1 after it had applied index 2");
+    assert_int_equal(facts_finding(f, RAFT_APPLIED_IN_ORDER)->index, 1);
+}
+
+static void restored_lawfully(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    deliver(f, 1, 1, 1);
+    deliver(f, 1, 2, 2);
+    restore(f, 1, 2);
+    facts_restart(f, 1);
+    restore(f, 1, 1);
+    deliver(f, 1, 2, 2);
+    restore(f, 2, 2);
+    deliver(f, 2, 3, 2);
+    assert_null(break_find(f, RAFT_T23));
+}
+
+static void skipped_after_a_restore(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    deliver(f, 0, 2, 2);
+    restore(f, 1, 1);
+    deliver(f, 1, 3, 2);
+    break_is_at(f, RAFT_T23, 1, f->sequence[1], "s1 applied index 3 after index 1, skipping the entries in between");
+}
+
 /* --- T24 --- */
 
 static void another_state_after_the_same_entry(void **state)
@@ -225,6 +275,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(applied_in_order), TEST(applied_again), TEST(left_out), TEST(left_out_by_the_second), TEST(applied_after_a_restart),
         TEST(left_out_under_a_snapshot), TEST(left_out_although_applied_before_a_snapshot),
+        TEST(restored_behind_an_entry), TEST(restored_lawfully), TEST(skipped_after_a_restore),
         TEST(applied_after_a_snapshot_from_the_wrong_index), TEST(another_state_after_the_same_entry),
         TEST(another_state_of_which_the_beginning_is_unknown), TEST(another_state_for_a_reason),
         TEST(another_state_after_a_snapshot_that_was_sent), TEST(another_state_while_no_others_agree),

@@ -25,6 +25,8 @@ struct machine {
     uint64_t restored;         /* the index of the latest snapshot that it was fed */
     uint64_t overtaken;        /* the last entry before that snapshot, or the last that came late */
     uint64_t gap_from, gap_to; /* the indexes that it left out last */
+    uint64_t reached;          /* by the latest single apply or restore. Unlike `applied`, it is never inferred. */
+    struct raft_witness reached_at;
     uint64_t row_from, row_to; /* the latest consecutive indexes that it applied singly; 0: none */
 };
 
@@ -171,8 +173,8 @@ static void check_order(struct step *s, struct apply *a)
     if (!m->row_from || index != m->row_to + 1)
         m->row_from = index;
     m->row_to = index;
-    m->applied = index;
-    m->at = step_witness(s, RAFT_HOW_APPLIED, true);
+    m->applied = m->reached = index;
+    m->at = m->reached_at = step_witness(s, RAFT_HOW_APPLIED, true);
 }
 
 /* A snapshot has overtaken entries that were on their way. Many state machines ignore those, which is not seen. So no
@@ -187,13 +189,38 @@ static void overtaken_broken(struct step *s, struct machine *m)
     m->overtaken = e->index;
 }
 
+static void restore_broken(struct step *s, const struct machine *m)
+{
+    const uint64_t index = s->fact->index;
+    struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, s->node->term, index, "restored");
+    raft_properties_check(s->model, &(struct raft_change){.kind = RAFT_CHANGE_ORDER, .cluster = s->node->cluster,
+                                                          .witness = step_witness(s, RAFT_HOW_SNAPSHOT, true),
+                                                          .before = m->reached, .now = index});
+    break_text(b, "restored", "{} restored a snapshot up to index {} after it had applied index {}",
+               say_subject(s->node->name), say_index(index), say_index(m->reached));
+    if (b)
+        break_reason(b, &m->reached_at, "has applied index {}", say_index(m->reached));
+}
+
+/* Unlike a snapshot that is only offered, this one has replaced the state. */
+static void machine_restore(struct step *s, struct apply *a)
+{
+    struct machine *m = machine_of(s, a);
+    if (s->fact->index < m->reached)
+        restore_broken(s, m);
+    m->overtaken = m->reached;
+    m->applied = m->restored = m->reached = s->fact->index;
+    m->at = m->reached_at = step_witness(s, RAFT_HOW_SNAPSHOT, true);
+}
+
 /* Returns whether the delivery is a single entry that is still to be checked. */
 static bool machine_feed(struct step *s, struct apply *a)
 {
     struct machine *m = machine_of(s, a);
     const uint64_t index = s->fact->entry.index;
     if (!m->is_fed) /* So far only the snapshots in its log have counted. */
-        *m = (struct machine){.is_fed = true};
+        *m = (struct machine){.is_fed = true, .applied = m->restored, .restored = m->restored, .at = m->reached_at,
+                              .reached = m->restored, .reached_at = m->reached_at};
     if (is_each(s->fact) && (index <= m->overtaken || index > m->restored))
         return true;
     if (is_each(s->fact)) {
@@ -522,6 +549,10 @@ static void before(struct step *s, void *state)
         machine_snapshot(s, state);
     if (f->kind != RAFT_FACT_APPLY || f->from_database)
         return;
+    if (f->is_restored) {
+        machine_restore(s, state);
+        return;
+    }
     if (fact_is_delivery(f)) {
         if (!machine_feed(s, state))
             return;

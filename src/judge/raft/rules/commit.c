@@ -19,7 +19,7 @@ static uint64_t commit_shown(const struct raft_fact *f)
     case RAFT_FACT_COMMIT:
         return f->loaded ? 0 : f->index;
     case RAFT_FACT_APPLY:
-        return f->from_database ? 0 : f->entry.index;
+        return f->from_database || f->is_restored ? 0 : f->entry.index;
     default:
         return 0;
     }

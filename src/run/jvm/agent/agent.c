@@ -60,30 +60,39 @@ void agent_release(void *memory)
     JVMTI(Deallocate, memory);
 }
 
-static bool has_only_messages(const struct jvm_place *place)
-{
-    return place->has_messages && !place->has_state;
-}
-
 static bool is_switched_off(const struct library *l, const struct jvm_place *place)
 {
-    return has_only_messages(place) && !l->reads_messages;
+    return (place->subjects == JVM_ABOUT_MESSAGES && !l->reads_messages) ||
+           (place->subjects == JVM_ABOUT_APPLIES && !l->reads_applies);
 }
 
-static bool is_about_messages(const struct jvm_file *f, unsigned line)
+/* What ends if a line does not fit. */
+struct loss {
+    bool is_reported;
+    int mark;
+    const char *text;
+};
+
+static struct loss loss_take(struct library *l, unsigned line)
 {
-    size_t count = f->places;
-    while (count && f->place[count - 1].line > line)
+    size_t count = l->file.places;
+    while (count && l->file.place[count - 1].line > line)
         count--;
-    return count && has_only_messages(&f->place[count - 1]);
+    const unsigned subjects = count ? l->file.place[count - 1].subjects : 0;
+    if (subjects == JVM_ABOUT_MESSAGES)
+        return (struct loss){!__atomic_exchange_n(&l->reads_messages, false, __ATOMIC_RELAXED), MARK_MESSAGES_END,
+                             "messages are not read"};
+    if (subjects == JVM_ABOUT_APPLIES && !l->is_users)
+        return (struct loss){!__atomic_exchange_n(&l->reads_applies, false, __ATOMIC_RELAXED), MARK_APPLIES_END,
+                             "applies are not read"};
+    return (struct loss){__atomic_exchange_n(&l->is_abandoned, true, __ATOMIC_RELAXED), DRD_MARK_UNCHECKED,
+                         "Raft is not checked"};
 }
 
 void library_abandon(struct library *l, unsigned line, const char *problem, const char *name)
 {
-    const bool keeps_state = is_about_messages(&l->file, line);
-    const bool is_reported = keeps_state ? !__atomic_exchange_n(&l->reads_messages, false, __ATOMIC_RELAXED)
-                                         : __atomic_exchange_n(&l->is_abandoned, true, __ATOMIC_RELAXED);
-    if (is_reported)
+    const struct loss loss = loss_take(l, line);
+    if (loss.is_reported)
         return;
 
     /* Threads run on while the JVM ends, but it answers no more questions. The file is not at fault then. */
@@ -93,10 +102,10 @@ void library_abandon(struct library *l, unsigned line, const char *problem, cons
 
     char why[256];
     snprintf(why, sizeof why, "%s:%u does not fit this version of the library: %s %s", l->name, line, problem, name);
-    drd_mark(keeps_state ? MARK_MESSAGES_END : DRD_MARK_UNCHECKED, 1, 0, 0, why, DRD_MARK_STRING);
+    drd_mark(loss.mark, 1, 0, 0, why, DRD_MARK_STRING);
     if (!agent_is_unasked)
         dprintf(STDERR_FILENO, "drd: warning: %s:%u: %s %s; %s from here on. Use --jvm-probes FILE\n", l->name, line,
-                problem, name, keeps_state ? "messages are not read" : "Raft is not checked");
+                problem, name, loss.text);
 }
 
 /* --- hits --- */
@@ -157,6 +166,19 @@ static void JNICALL on_entry(jvmtiEnv *jvmti, JNIEnv *jni, jthread thread, jmeth
 {
     (void)jvmti, (void)jni, (void)thread;
     breakpoints_restore(method);
+}
+
+/* A place that never has a node reports nothing, which looks like success. */
+static void JNICALL on_end(jvmtiEnv *jvmti, JNIEnv *jni)
+{
+    (void)jvmti, (void)jni;
+    const struct library *l = &libraries[0];
+    for (size_t i = 0; i < l->file.places && !l->is_abandoned; i++) {
+        if (l->was_reached[i] && !l->had_node[i])
+            dprintf(STDERR_FILENO,
+                    "drd: warning: %s:%u: %s was reached, but belongs to no node; name its node with `of`\n", l->name,
+                    l->file.place[i].line, l->file.place[i].method.name);
+    }
 }
 
 /* --- classes --- */
@@ -220,12 +242,14 @@ static bool libraries_load(const char *path)
     return library_add(name, text);
 }
 
-/* Breakpoints change the order of threads, and an old plan must give the run that it gave without messages. */
-static void messages_choose(void)
+/* Breakpoints change the order of threads, and an old plan must give the run that it gave without these places. */
+static void places_choose(void)
 {
-    const bool is_allowed = prctl(JAVA_MESSAGES_CALL, 0, 0, 0, 0) == 1;
-    for (struct library *l = libraries; l < libraries + library_count; l++)
-        l->reads_messages = l->file.has_messages && (is_allowed || l->is_users);
+    const int allowed = prctl(JAVA_PLACES_CALL, 0, 0, 0, 0);
+    for (struct library *l = libraries; l < libraries + library_count; l++) {
+        l->reads_messages = l->file.has_messages && (allowed >= JAVA_PLACES_MESSAGES || l->is_users);
+        l->reads_applies = allowed >= JAVA_PLACES_APPLIES || l->is_users;
+    }
 }
 
 static bool has_property(const char *name)
@@ -257,7 +281,7 @@ JNIEXPORT jint JNICALL Agent_OnLoad(JavaVM *vm, char *options, void *reserved)
     if (!libraries_load(options) || (*vm)->GetEnv(vm, (void **)&agent_jvmti, JVMTI_VERSION_1_2) != JNI_OK)
         return JNI_ERR;
     agent_is_unasked = has_property("drd.test");
-    messages_choose();
+    places_choose();
 
     /* A JVM grants these only now, before it is known whether a probed class will be loaded. */
     const jvmtiCapabilities capabilities = {.can_generate_breakpoint_events = 1,
@@ -269,14 +293,19 @@ JNIEXPORT jint JNICALL Agent_OnLoad(JavaVM *vm, char *options, void *reserved)
                                             .can_get_monitor_info = 1,
                                             .can_get_source_file_name = 1,
                                             .can_get_line_numbers = 1};
-    const jvmtiEventCallbacks callbacks = {
-        .ClassPrepare = on_class, .Breakpoint = on_breakpoint, .FramePop = on_return, .MethodEntry = on_entry};
+    const jvmtiEventCallbacks callbacks = {.ClassPrepare = on_class,
+                                           .Breakpoint = on_breakpoint,
+                                           .FramePop = on_return,
+                                           .MethodEntry = on_entry,
+                                           .VMDeath = on_end};
     const jvmtiEvent events[] = {JVMTI_EVENT_CLASS_PREPARE, JVMTI_EVENT_BREAKPOINT, JVMTI_EVENT_FRAME_POP};
     if (JVMTI(CreateRawMonitor, "drd", &monitor) || JVMTI(AddCapabilities, &capabilities) ||
         JVMTI(SetEventCallbacks, &callbacks, sizeof callbacks))
         return refusal_report();
     for (size_t i = 0; i < sizeof events / sizeof *events; i++)
         JVMTI(SetEventNotificationMode, JVMTI_ENABLE, events[i], NULL);
+    if (libraries[0].is_users && !agent_is_unasked)
+        JVMTI(SetEventNotificationMode, JVMTI_ENABLE, JVMTI_EVENT_VM_DEATH, NULL);
     throws_begin(vm);
     return JNI_OK;
 }

@@ -31,7 +31,8 @@ struct library {
     struct resolved resolved[JVM_MEMBERS]; /* for the latest class that each member was read from */
     bool is_users;                         /* not a shipped file */
     bool is_abandoned;                     /* A line does not fit, so later marks could be misleading. */
-    bool reads_messages;
+    bool reads_messages, reads_applies;
+    bool was_reached[JVM_PLACES], had_node[JVM_PLACES]; /* without a node while others were running; with a node */
 };
 
 /* Either part is 0 if the value is of the other kind. */
@@ -80,7 +81,8 @@ struct report {
 void agent_lock(void);
 void agent_unlock(void);
 void agent_release(void *memory); /* that JVMTI returned */
-/* Ends the marks of a library. If the place of the line has only messages, only messages end. */
+/* Ends the marks of a library. If the place of the line has only messages, only messages end. So do the applies of a
+ * shipped file. */
 void library_abandon(struct library *l, unsigned line, const char *problem, const char *name);
 
 /* breakpoints.c */

@@ -82,7 +82,7 @@ static enum stack_start stack_start_of(const struct jvm_place *place, int kind)
 {
     if (kind == MARK_RECEIVED && !place->caller.name) /* The place is the handler. */
         return STACK_AT_PLACE;
-    const bool is_stored = kind != DRD_MARK_ROLE && kind != DRD_MARK_NODE && kind < MARK_SENT;
+    const bool is_stored = kind != DRD_MARK_ROLE && kind != DRD_MARK_NODE && kind != MARK_SENT && kind != MARK_RECEIVED;
     return is_stored ? STACK_AT_OTHER_CLASS : STACK_AT_CALLER;
 }
 
@@ -347,6 +347,11 @@ static void report_mark(struct hit *h, const struct node *n, const struct report
         [JVM_APPLY] = {DRD_MARK_APPLY, 0},
         [JVM_SNAPSHOT] = {DRD_MARK_SNAPSHOT, 0},
     };
+    const bool is_of_machine = r->word == JVM_APPLY || r->word == JVM_RESTORED;
+    if (is_of_machine && h->library->file.has_restores) {
+        mark(h, n, r->word == JVM_APPLY ? MARK_DELIVERED : MARK_RESTORED, r->value, NULL);
+        return;
+    }
     if (!marks[r->word].kind)
         return;
 

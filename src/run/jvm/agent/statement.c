@@ -177,6 +177,13 @@ static bool has_birth(const struct jvm_statement *s, const struct jvm_statement 
     return s < end;
 }
 
+static void place_note(struct hit *h, jlong life)
+{
+    const ptrdiff_t place = h->place - h->library->file.place;
+    if (life || nodes_are_running())
+        __atomic_store_n(life ? &h->library->had_node[place] : &h->library->was_reached[place], true, __ATOMIC_RELAXED);
+}
+
 void statements_run(struct hit *h)
 {
     const struct jvm_place *place = h->place;
@@ -197,6 +204,8 @@ void statements_run(struct hit *h)
         if (!has_node && !names_node)
             life = life_of(h, value_evaluate(h, &receiver).object);
         has_node = true;
+        if (!names_node && s->word != JVM_GONE)
+            place_note(h, life);
         if ((!life && !names_node) || !conditions_hold(h, s))
             continue;
 

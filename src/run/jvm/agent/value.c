@@ -64,7 +64,7 @@ static struct value parameter_read(struct hit *h, size_t parameter)
     const size_t own = h->place->method.parameters;
     if (!h->has_parameter[parameter])
         h->parameter[parameter] = parameter < own ? local_read(h, 0, parameter) : local_read(h, 1, parameter - own);
-    h->has_parameter[parameter] = h->place->has_messages;
+    h->has_parameter[parameter] = h->place->subjects & JVM_ABOUT_MESSAGES;
     return h->parameter[parameter];
 }
 
