@@ -73,4 +73,12 @@ sed '/^[A-Z]\{4,\} /,$d' out | grep -q 'stripped has no debug information; rebui
 cluster 1 ./unfit '3 json'
 explains 0 "$unprobed"
 grep -q 'willemt.probes:[0-9]* does not fit' out || wrong "no reason"
+
+# Without the empty file, the guess replaces the shipped one.
+rm drd.probes
+cluster 1 ./unfit '3 json stray' false
+explains 1 '.verdict.index == 3 and .cause.class == "T11"'
+expect 1 "$drd" explain -v run.drd
+says 'DRD guessed the fields'
+says 'willemt.probes:[0-9]+ does not fit'
 leave

@@ -8,6 +8,7 @@
 #include "probe/moves.h"
 #include "probe/origins_stored.h"
 #include "probe/process_files.h"
+#include "probe/strays.h"
 #include "protocol/facts.h"
 #include "protocol/probed.h"
 #include "store/derived.h"
@@ -460,6 +461,24 @@ static bool collects_origins(const struct probe_request *r, const struct nodes *
     return r->keeps_origins && !slow_is_chosen(getenv(SLOW_VARIABLE), "origins");
 }
 
+/* A test runner may fork for each test. Returns whether that adds a process. */
+static bool test_forks_want(const struct probe_request *r, const struct nodes *n, bool *wanted)
+{
+    if (n->lives || !n->applied || !probe_file_has(n->applied, WORD_cluster))
+        return false;
+    struct map programs = {0};
+    bool has_any = false;
+    for (size_t i = 0; i < r->processes; i++) {
+        const struct store_process *p = &r->process[i];
+        if (wanted[i])
+            map_put(&programs, map_text_key(p->exe), &programs);
+        wanted[i] = !wanted[i] && p->forked && map_get(&programs, map_text_key(p->exe));
+        has_any |= wanted[i];
+    }
+    map_fini(&programs);
+    return has_any;
+}
+
 /* A program may be linked with two libraries and use only the second. */
 static bool nodes_find(const struct probe_request *r, struct nodes *n, struct origins *origins, bool *wanted,
                        struct drd_error *e)
@@ -468,7 +487,7 @@ static bool nodes_find(const struct probe_request *r, struct nodes *n, struct or
         processes_choose(r, n, first, wanted);
         origins_fini(origins);
         n->origins = collects_origins(r, n, wanted) ? origins : NULL;
-        if (!nodes_read(n, wanted, e))
+        if (!nodes_read(n, wanted, e) || (test_forks_want(r, n, wanted) && !nodes_read(n, wanted, e)))
             return false;
         size_t used = 0;
         while (used < n->files && n->file[used] != n->tried)
@@ -507,6 +526,8 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
     if (is_done) {
         if (n.applied->note && n.lives)
             nodes_note(&n, "%s", n.applied->note);
+        if (r->text && !strstr(r->name, OWN_PROBES_GUESS)) /* Only its author can correct a file. */
+            strays_note(&n, &summary->warning);
         summary->clusters = clusters_assign(n.life, n.lives);
         summary->nodes = nodes_count(&n);
         summary->facts = n.facts;

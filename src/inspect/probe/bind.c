@@ -96,6 +96,7 @@ enum probe_check probe_word_check(enum probe_word word)
     case WORD_commit: return CHECK_COMMITS;
     case WORD_delivers:
     case WORD_restores:
+    case WORD_restored:
     case WORD_apply: return CHECK_APPLIES;
     case WORD_read:
     case WORD_write:

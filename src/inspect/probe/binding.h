@@ -30,6 +30,7 @@ struct binding {
     enum probe_mode mode;
     unsigned disabled; /* of enum probe_check */
     bool has_births;
+    uint32_t cluster; /* of the next lives */
     struct bound_place *place;
     struct bound_place reuse;
     struct map owners;    /* an address to its life */

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "probe/deliveries.h"
 #include "probe/draft.h"
 #include "probe/libc_calls.h"
 #include "probe/origins.h"
@@ -11,6 +12,7 @@
 #include "util/text.h"
 #include "values/read_words.h"
 
+#define FIRST_TERM 1
 #define IDLE_SLEEPS 8 /* A logger that sleeps may write several lines between two steps of a change. */
 
 struct call_samples {
@@ -19,7 +21,8 @@ struct call_samples {
     struct life *global;
     struct read_words words; /* of the latest samples */
     bool has_hit, has_received;
-    bool has_exited; /* Destructors and crash handlers run from here on. */
+    bool are_words_of_step; /* They are complete, and nothing but steps has been hit since. */
+    bool has_exited;        /* Destructors and crash handlers run from here on. */
 };
 
 struct call_samples *call_samples_create(void)
@@ -60,6 +63,7 @@ void call_samples_begin(struct nodes *n, struct session *s, struct program *p, c
 
 bool call_samples_birth(struct action *a, uint64_t address, struct type *type)
 {
+    a->nodes->now->calls->are_words_of_step = false;
     a->life = life_owning(a->nodes->now, address);
     return a->life || !address || life_begin(a, address, type, true);
 }
@@ -190,6 +194,40 @@ static void writers_release(struct action *a, enum libc_call call)
     }
 }
 
+/* A server may start as a cluster of one, and give that up when another cluster adds it. If its answer to that is its
+ * first send, then its term and its commits are no part of any cluster's history. Nodes that share a process need no
+ * sends, and a node with a later vote or entry has had messages that are no sends, as through a pipe. */
+static bool has_left_own_cluster(const struct nodes *n, const struct life *l)
+{
+    if (l->led != FIRST_TERM || l->role == LEADER || l->sent_facts)
+        return false;
+    const bool has_later_entry = l->log.entries && l->log.entry[l->log.entries - 1].term > FIRST_TERM;
+    return n->lives == n->now->calls->first_life + 1 && l->vote_term <= FIRST_TERM && !has_later_entry;
+}
+
+/* Drops all that the node has reported, so that its next sample is its first. */
+static void life_forget(struct nodes *n, struct life *l)
+{
+    for (size_t i = l->born; i < n->facts; i++) {
+        if (n->fact[i].life == l)
+            n->fact[i].length = 0;
+    }
+    const struct life fresh = {l->process,      l->address,        .type = l->type,       .test = l->test,
+                               .made = l->made, .maker = l->maker, .waiting = l->waiting, .draft = l->draft};
+    draft_settle(l->draft);
+    l->draft->is_identified = false;
+    life_fini(l);
+    *l = fresh;
+}
+
+/* These facts are no part of the sample, and cannot be withdrawn. */
+static void waiting_report(struct action *a)
+{
+    a->is_at_call = false;
+    deliveries_flush(a);
+    a->is_at_call = true;
+}
+
 static void life_sample(struct action *a, enum libc_call call)
 {
     struct nodes *n = a->nodes;
@@ -206,6 +244,12 @@ static void life_sample(struct action *a, enum libc_call call)
         if (call == LIBC_SENDS)
             failure_count(a);
         return;
+    }
+
+    if (call == LIBC_SENDS && has_left_own_cluster(n, l) && !tracer_hit_was_queued(a->hit->machine.tracer)) {
+        life_forget(n, l);
+        if (!sample_take(a))
+            return;
     }
 
     d->failures = 0;
@@ -225,6 +269,8 @@ static void life_sample(struct action *a, enum libc_call call)
         d->is_identified = d->is_identified || life_identify(a);
         draft_settle(d);
     }
+    if (l->waiting && !draft_is_open(l))
+        waiting_report(a);
     if (n->sampled)
         n->sampled(n->context, a);
 }
@@ -248,10 +294,11 @@ static void lives_sample(struct nodes *n, struct hit *h, enum libc_call call)
     }
 }
 
-/* A library's tests set its fields, and step many nodes between two calls. The samples would accuse those nodes. */
+/* A library's tests set its fields, and step many nodes between two calls. The samples would accuse those nodes,
+ * unless the file knows the test's cluster and its steps. */
 static bool is_test_of_library(const struct nodes *n)
 {
-    return n->now->file->is_shipped && n->lives > n->now->calls->first_life + 1;
+    return n->now->file->is_shipped && n->lives > n->now->calls->first_life + 1 && !n->now->cluster;
 }
 
 /* Whether a further hit needs the memory only to see if it has changed. */
@@ -260,7 +307,8 @@ static bool may_queue(const struct nodes *n)
     for (size_t i = n->now->calls->first_life; i < n->lives; i++) {
         const struct life *l = n->life[i];
         const bool is_running = l->term && l->draft->is_identified && l->draft->is_readable;
-        if (!l->is_gone && !is_running)
+        const bool needs_stop = l->waiting || has_left_own_cluster(n, l);
+        if (!l->is_gone && (!is_running || needs_stop))
             return false;
     }
     return !n->sampled && !n->now->calls->words.is_incomplete;
@@ -289,6 +337,7 @@ enum session_next call_samples_hit(struct nodes *n, struct hit *h)
     struct call_samples *c = n->now->calls;
     if (c->has_exited || is_test_of_library(n))
         return SESSION_LEAVE;
+    c->are_words_of_step = false;
     libc_calls_advance(&c->libc, h);
     enum libc_call call = libc_call_at(&c->libc, h);
     c->has_exited = call == LIBC_EXITS;
@@ -303,19 +352,58 @@ enum session_next call_samples_hit(struct nodes *n, struct hit *h)
     return SESSION_GO_ON;
 }
 
-void call_samples_at_place(struct action *a)
+/* A sample has none of the place's variables, and its thread is in no call. */
+static struct hit place_hit_make(struct call_samples *c, const struct hit *at, struct site *nowhere)
+{
+    struct hit h = *at;
+    h.site = nowhere;
+    libc_calls_advance(&c->libc, &h);
+    c->libc.previous_event = 0;
+    return h;
+}
+
+void call_samples_at_place(struct action *a, bool is_delivery)
 {
     struct call_samples *c = a->nodes->now->calls;
     struct site nowhere = {0};
-    struct hit h = *a->hit;
     if (c->has_exited)
         return;
-    h.site = &nowhere;
-    libc_calls_advance(&c->libc, &h);
-    c->libc.previous_event = 0; /* The thread is in no call. */
+    c->are_words_of_step = false;
+    struct hit h = place_hit_make(c, a->hit, &nowhere);
     lives_sample(a->nodes, &h, LIBC_WAITS);
-    if (a->life->draft && a->life->term)
+    /* A delivery can wait. So it need not end the change that another thread is making. */
+    if (!is_delivery && a->life->draft && a->life->term)
         draft_settle(a->life->draft);
+}
+
+static bool have_words_changed(const struct read_words *words, struct reader *r)
+{
+    for (const struct hook_word *w = words->word; w < words->word + words->count; w++) {
+        uint64_t now;
+        if (!reader_word(r, w->address, &now) || (now & w->mask) != w->value)
+            return true;
+    }
+    return false;
+}
+
+/* Most steps change nothing, and a test of a few milliseconds may make 100,000 of them. */
+void call_samples_at_step(struct nodes *n, const struct hit *at)
+{
+    struct call_samples *c = n->now->calls;
+    struct site nowhere = {0};
+    if (c->has_exited || !n->now->cluster)
+        return;
+    struct hit h = place_hit_make(c, at, &nowhere);
+    if (tracer_hit_was_queued(h.machine.tracer)) {
+        lives_sample(n, &h, LIBC_WAITS);
+        return;
+    }
+    /* A forked process has no hooks that could have compared the words. */
+    if (c->are_words_of_step && !h.reader->is_uncached && !have_words_changed(&c->words, h.reader))
+        return;
+    tracer_queue_allow(h.machine.tracer, at->site->address);
+    stop_sample(n, &h, LIBC_WAITS);
+    c->are_words_of_step = may_queue(n);
 }
 
 /* A process that is killed in the middle of a change has promised nothing. */

@@ -16,7 +16,9 @@ void call_samples_end(struct nodes *n);
 /* Sets a->life to the node at this address, which is new unless one lives there. */
 bool call_samples_birth(struct action *a, uint64_t address, struct type *type);
 /* A place is about to report a fact of a->life, which must follow the node's state. */
-void call_samples_at_place(struct action *a);
+void call_samples_at_place(struct action *a, bool is_delivery);
+/* `step`: samples all nodes of the process, if it has a `cluster`. The hit may be queued. */
+void call_samples_at_step(struct nodes *n, const struct hit *at);
 
 /* call_votes.c: after the last process. Drops the votes and terms that only seem to be promises. */
 void call_votes_review(struct nodes *n);

@@ -6,9 +6,9 @@
 #include "probe/statements.h"
 #include "util/text.h"
 
-static uint64_t reign_key(const char *id, uint64_t term)
+static uint64_t reign_key(const struct life *of, const char *id, uint64_t term)
 {
-    return map_pair_key(map_text_key(id), term);
+    return map_pair_key(map_pair_key(of->cluster, map_text_key(id)), term);
 }
 
 static bool is_earlier(const struct nodes *n, const struct probed_fact *a, const struct probed_fact *b)
@@ -29,7 +29,7 @@ static void votes_review(struct nodes *n, const struct life *l, const struct map
     for (struct probed_fact *p = n->fact + l->born; p < n->fact + n->facts && p->life->process == l->process; p++) {
         if (p->life != l || !nodes_fact_read(n, p, RAFT_FACT_VOTE, &vote))
             continue;
-        const struct probed_fact *reign = map_get(reigns, reign_key(vote.peer, vote.term));
+        const struct probed_fact *reign = map_get(reigns, reign_key(l, vote.peer, vote.term));
         const bool is_second = vote.term == voted_term;
         const bool is_left_over = !reign && text_is(vote.peer, previous.peer) && !text_is(vote.peer, l->id);
         const bool names_leader = reign && is_second && is_earlier(n, reign, p);
@@ -58,7 +58,8 @@ static void unsent_drop(struct nodes *n, const struct life *l, const struct life
 static const struct life *next_life(const struct nodes *n, size_t place)
 {
     for (size_t i = place + 1; i < n->lives; i++) {
-        if (n->life[i]->is_announced && text_is(n->life[i]->id, n->life[place]->id))
+        const struct life *l = n->life[i];
+        if (l->is_announced && l->cluster == n->life[place]->cluster && text_is(l->id, n->life[place]->id))
             return n->life[i];
     }
     return NULL;
@@ -70,7 +71,7 @@ void call_votes_review(struct nodes *n)
     struct raft_fact f;
     for (size_t i = n->facts; i-- > 0;) {
         if (nodes_fact_read(n, &n->fact[i], RAFT_FACT_ROLE, &f) && f.role == LEADER)
-            map_put(&reigns, reign_key(n->fact[i].life->id, f.term), &n->fact[i]);
+            map_put(&reigns, reign_key(n->fact[i].life, n->fact[i].life->id, f.term), &n->fact[i]);
     }
     for (size_t i = 0; i < n->lives; i++) {
         const struct life *l = n->life[i], *next = next_life(n, i);

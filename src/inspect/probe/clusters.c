@@ -28,7 +28,7 @@ bool lives_share_test(const struct life *a, const struct life *b)
 
 bool lives_are_related(const struct life *a, const struct life *b)
 {
-    return text_is(a->group_name, b->group_name) && lives_share_test(a, b);
+    return a->cluster == b->cluster && text_is(a->group_name, b->group_name) && lives_share_test(a, b);
 }
 
 bool life_is_elsewhere(const struct life *l, const struct life *earlier)

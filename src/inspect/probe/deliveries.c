@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "probe/draft.h"
 #include "probe/log_end.h"
 #include "probe/statements.h"
 #include "probe/table.h"
@@ -31,13 +32,14 @@ static struct known_entry entry_held(const struct life *l, uint64_t index)
 }
 
 /* An entry without a term stands for all entries up to its index. */
-static void apply_report(struct action *a, struct raft_entry e)
+static void apply_report(struct action *a, struct raft_entry e, bool is_restored)
 {
     char digest[sizeof "0123456789abcdef"];
     snprintf(digest, sizeof digest, "%" PRIx64, e.digest);
     e.digest = 0; /* In an apply fact it would be that of the state. */
-    action_fact(
-        a, (struct raft_fact){.kind = RAFT_FACT_APPLY, .index = e.index, .term = e.term, .entry = e, .text = digest});
+    struct raft_fact f = {.kind = RAFT_FACT_APPLY, .index = e.index, .term = e.term, .entry = e, .text = digest};
+    f.is_restored = is_restored;
+    action_fact(a, f);
     a->life->applied = e.index;
 }
 
@@ -50,7 +52,8 @@ static uint64_t resumed_snapshot(const struct action *a, uint64_t index)
     const uint64_t before = index - 1;
     if (!l->applied || before == l->applied)
         return 0;
-    if (before == l->offered || (before == l->log.snapshot && !probe_file_has(a->file, WORD_restores)))
+    const bool shows_snapshots = probe_file_has(a->file, WORD_restores) || probe_file_has(a->file, WORD_restored);
+    if (before == l->offered || (before == l->log.snapshot && !shows_snapshots))
         return before;
     return MIN(before, compacted) > l->applied ? MIN(before, compacted) : 0;
 }
@@ -71,7 +74,11 @@ static void fact_report(struct action *a, struct delivery *d)
     if (!d->entry.term && index <= l->log.snapshot)
         d->entry.term = log_committed_term(a, index);
 
-    if (is_snapshot(a, d)) {
+    const bool is_restored = d->statement->word == WORD_restored;
+    if (is_restored) {
+        l->offered = 0;
+        d->entry = (struct raft_entry){index, .type = '?'};
+    } else if (is_snapshot(a, d)) {
         l->offered = index;
         if (index != l->log.snapshot || index <= l->applied) /* The state machine may refuse it, or ignore it. */
             return;
@@ -79,11 +86,11 @@ static void fact_report(struct action *a, struct delivery *d)
     } else {
         const uint64_t snapshot = resumed_snapshot(a, index);
         if (snapshot)
-            apply_report(a, (struct raft_entry){snapshot, .type = '?'});
+            apply_report(a, (struct raft_entry){snapshot, .type = '?'}, false);
         l->offered = index > l->offered + 1 ? 0 : l->offered;
     }
     d->applied = l->applied;
-    apply_report(a, d->entry);
+    apply_report(a, d->entry, is_restored);
     d->fact = a->nodes->facts;
 }
 
@@ -118,7 +125,8 @@ bool delivery_see(struct action *a, const struct statement *s)
         return true;
 
     const uint64_t sampled = s->word == WORD_restores ? l->log.snapshot : l->commit;
-    d.is_waiting = !l->is_announced || l->waiting || d.entry.index > sampled;
+    const bool is_ahead = s->word != WORD_restored && d.entry.index > sampled;
+    d.is_waiting = !l->is_announced || l->waiting || is_ahead || draft_is_open(l);
     if (!d.is_waiting)
         delivery_report(a, &d);
     if (d.is_waiting || d.choice)

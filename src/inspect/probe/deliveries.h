@@ -1,4 +1,4 @@
-/* `delivers` and `restores`: what a node hands to its state machine, as apply facts. */
+/* `delivers`, `restores` and `restored`: what a node hands to its state machine, as apply facts. */
 #ifndef DRD_PROBE_DELIVERIES_H
 #define DRD_PROBE_DELIVERIES_H
 
@@ -6,7 +6,7 @@
 
 static inline bool block_delivers(const struct probe_block *block)
 {
-    return block_find(block, WORD_delivers) || block_find(block, WORD_restores);
+    return block_find(block, WORD_delivers) || block_find(block, WORD_restores) || block_find(block, WORD_restored);
 }
 
 bool delivery_see(struct action *a, const struct statement *s);

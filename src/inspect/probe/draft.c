@@ -90,6 +90,7 @@ void draft_withdraw(struct nodes *n, struct life *l, struct life_mark *mark)
     l->abandoned = now.abandoned;
     l->replaced = now.replaced;
     l->is_gone = now.is_gone;
+    l->waiting = now.waiting;
     if (mark->entry)
         memcpy(l->log.entry, mark->entry, l->log.entries * sizeof *mark->entry);
     mark->life.members = now.members;

@@ -29,6 +29,12 @@ struct sample_draft {
     struct drd_error failure;
 };
 
+/* Whether the life's next facts could still be withdrawn. */
+static inline bool draft_is_open(const struct life *l)
+{
+    return l->draft && l->draft->settled.is_set;
+}
+
 void draft_sample_begin(struct action *a);
 void draft_see(struct life *l, const struct raft_fact *f); /* before each fact of the sample */
 /* Makes the sample at hand a part of the unfinished change. */

@@ -93,6 +93,15 @@ static bool values_parse(struct statement *s, const char **at, struct drd_error 
                      words[s->word].most);
 }
 
+/* The replay may skip the stop at a step, so nothing there can read memory. */
+static bool step_check(const struct probe_block *b, struct drd_error *e)
+{
+    const struct statement *s = block_find(b, WORD_step);
+    if (s && (b->statements > 1 || s->condition || s->list || b->is_after || b->caller))
+        return error_set(e, DRD_EXIT_USAGE, "step must be the only line under `at FUNCTION`, without `if` or `in`");
+    return true;
+}
+
 static bool statement_parse(struct statement *s, const char *at, bool is_in_node, struct drd_error *e)
 {
     const char *names[WORDS];
@@ -312,7 +321,7 @@ static bool lines_parse(struct probe_file *f, char *text, struct drd_error *e)
         } else if (indent && block) {
             struct statement *s = ARRAY_ADD(block->statement, block->statements);
             *s = (struct statement){.line = number};
-            is_read = statement_parse(s, line + indent, block == &f->node, e);
+            is_read = statement_parse(s, line + indent, block == &f->node, e) && step_check(block, e);
         } else if (*line) {
             is_in_faults = false;
             is_in_lowers = text_starts(line, "lowers");

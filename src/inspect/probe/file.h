@@ -41,6 +41,8 @@
     WORD(with, 1, 1, false, true)                                                                                      \
     WORD(let, 1, 1, true, true)                                                                                        \
     WORD(sample, 0, 0, false, true)                                                                                    \
+    WORD(cluster, 0, 0, false, true)                                                                                   \
+    WORD(step, 0, 0, false, true)                                                                                      \
     WORD(append, 1, 1, false, true)                                                                                    \
     WORD(holds, 3, 3, false, true)                                                                                     \
     WORD(truncate, 1, 1, false, true)                                                                                  \
@@ -50,6 +52,7 @@
     WORD(apply, 2, 2, false, true)                                                                                     \
     WORD(delivers, 1, 2, false, true)                                                                                  \
     WORD(restores, 1, 1, false, true)                                                                                  \
+    WORD(restored, 1, 1, false, true)                                                                                  \
     WORD(send, 0, 0, false, true)                                                                                      \
     WORD(receive, 0, 0, false, true)                                                                                   \
     WORD(read, 1, 2, false, true)                                                                                      \

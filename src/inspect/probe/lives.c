@@ -72,7 +72,8 @@ static bool batch_find(struct action *a)
 
 static bool is_covered(const struct life *l, const struct life *abandoned)
 {
-    return l->process == abandoned->process && test_scopes_nest(&l->test, &abandoned->test) &&
+    const bool is_beside = l->process == abandoned->process && l->cluster == abandoned->cluster;
+    return is_beside && test_scopes_nest(&l->test, &abandoned->test) &&
            (!*abandoned->group_name || text_is(l->group_name, abandoned->group_name));
 }
 
@@ -82,6 +83,7 @@ void action_abandon(struct action *a, size_t from_fact, const char *reason)
     struct binding *b = n->now;
     struct life *scope = ARRAY_ADD(b->abandoned, b->abandonments);
     *scope = (struct life){a->hit->process, .test = a->life ? a->life->test : *tests_scope(b->tests, a->hit)};
+    scope->cluster = a->life ? a->life->cluster : b->cluster;
     if (a->life)
         text_copy(a->life->group_name, scope->group_name, sizeof scope->group_name);
     for (size_t i = 0; i < n->lives; i++) {
@@ -145,6 +147,7 @@ bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_s
     if (a->hit->reader->read) {
         a->life = *ARRAY_ADD(a->nodes->life, a->nodes->lives) = xcalloc(1, sizeof *a->life);
         a->life->test = *tests_scope(b->tests, a->hit);
+        a->life->cluster = b->cluster;
         map_put(&b->owners, address, a->life);
         senders_see(a, a->life);
     }

@@ -1,5 +1,7 @@
 /* A unit test may set a node's fields, give it a log, or play its peers. The rules assume that Raft made each state, so
  * they would blame the node. In a test, all nodes are in one process, and each term begins with a campaign there. */
+#include <string.h>
+
 #include "probe/binding.h"
 #include "util/text.h"
 
@@ -7,6 +9,7 @@ enum { FOLLOWER, CANDIDATE, LEADER };
 
 #define MADE_UP "the test makes up the state of a node, or its messages"
 #define REPLACED "the test replaces most nodes by new ones, which lack their state"
+#define SUCCEEDED "the leader left one voter, which leads the same term without an election"
 #define LONG_TEST 2000   /* facts */
 #define BOOTSTRAP_TERM 1 /* Libraries make their first entries in it, without an election. */
 
@@ -148,6 +151,31 @@ void made_up_check(struct action *a, size_t first_fact, bool is_first, bool has_
         is_first && a->file->is_guessed && l->term <= BOOTSTRAP_TERM && !l->log.entries && !l->commit;
     l->has_had_entries |= l->log.entries || l->commit;
     l->highest_term = l->term > l->highest_term ? l->term : l->highest_term;
+}
+
+/* `members` is as in RAFT_FACT_CONFIGURATION: each id is followed by a blank, a bar or the end. */
+static size_t voters_count(const char *members)
+{
+    size_t count = 0;
+    for (const char *at = members; *at; at++)
+        count += *at != '*' && strchr(" |", at[1]);
+    return count;
+}
+
+/* A library may spare the only voter its election, and then tests that. The rules know one leader for each term. */
+bool made_up_succession_check(struct action *a, size_t first_fact)
+{
+    const struct life *l = a->life;
+    if (!l->cluster || !l->members || voters_count(l->members) != 1)
+        return false;
+    for (size_t i = 0; i < a->nodes->lives; i++) {
+        const struct life *other = a->nodes->life[i];
+        if (is_peer(l, other) && other->led == l->term) {
+            action_abandon(a, first_fact, SUCCEEDED);
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Only a leader makes entries. Without the role, two nodes that vote are the sign of an election. */

@@ -12,6 +12,7 @@
 #include "probe/senders.h"
 #include "probe/sends.h"
 #include "probe/statements.h"
+#include "probe/strays.h"
 #include "probe/table.h"
 #include "protocol/facts.h"
 #include "tracer/queue.h"
@@ -107,10 +108,15 @@ static bool name_find(void *context, struct reader *r, const char *name, struct 
     return k || (is_in_c(a) && dwarf_static_find(a->hit->program, name, a->file->node_name, out));
 }
 
+/* The value of `&x` is a number that is not in memory. */
 static bool identity(struct action *a, const struct expr *x, uint64_t *address)
 {
+    struct reader *r = a->hit->reader;
     struct value v;
-    return expr_eval(x, a->hit->reader, &a->scope, &v) && value_identity(a->hit->reader, v, address);
+    if (!expr_eval(x, r, &a->scope, &v))
+        return false;
+    const bool is_number = v.type && (v.type->kind == TYPE_INT || v.type->kind == TYPE_UINT);
+    return is_number && !v.address ? value_integer(r, v, address, &(bool){false}) : value_identity(r, v, address);
 }
 
 /* ---- statements ---- */
@@ -122,8 +128,11 @@ static bool born_execute(struct action *a, const struct statement *s)
     if (!expr_eval(s->value[0], a->hit->reader, &a->scope, &v) || !value_identity(a->hit->reader, v, &address))
         return false;
     struct type *type = v.type && v.type->kind == TYPE_POINTER ? type_defined(v.type->element) : v.type;
-    if (a->nodes->now->calls && a->hit->reader->read)
+    struct binding *b = a->nodes->now;
+    if (b->calls && a->hit->reader->read)
         return call_samples_birth(a, address, type);
+    if (b->calls && !b->is_named_type) /* Other places may have only a handle, and their dry run needs the type. */
+        b->native_type = type;
     return life_begin(a, address, a->hit->program->go ? NULL : type, true);
 }
 
@@ -178,14 +187,20 @@ static bool execute(struct action *a, const struct statement *s, void *context)
     case WORD_write:
     case WORD_done: return action_request(a, s, &a->nodes->now->requests);
     case WORD_sample: return action_sample(a);
+    case WORD_cluster:
+        if (r->read)
+            a->nodes->now->cluster = ++a->nodes->clusters;
+        return true;
     case WORD_delivers:
-    case WORD_restores: return delivery_see(a, s);
+    case WORD_restores:
+    case WORD_restored: return delivery_see(a, s);
     case WORD_stops:
     case WORD_gone:
         action_stop(a);
         a->life->is_gone = s->word == WORD_gone;
         return true;
     case WORD_deleted: action_delete(a); return true;
+    case WORD_step: /* see hit() */
     case WORD_decides:
     case WORD_watch: return true;
     case WORD_copy: return copy_execute(a, s);
@@ -226,6 +241,8 @@ static bool needs_node(const struct statement *s)
     case WORD_of:
     case WORD_with:
     case WORD_copy:
+    case WORD_cluster:
+    case WORD_step:
     case WORD_abandon: return false;
     case WORD_let: return s->list != NULL;
     default: return true;
@@ -251,7 +268,10 @@ bool statements_execute(struct action *a, const struct probe_block *block)
         const struct statement *s = &block->statement[i];
         const bool is_helping = s->word == WORD_of || (s->word == WORD_sample && a->mode == PROBE_APPLIES);
         const bool has_node = a->life && (!a->life->is_gone || s->word == WORD_deleted);
-        const bool may_run = (is_helping || statement_is_active(a->nodes, a->mode, s)) && (!needs_node(s) || has_node);
+        const bool is_active = is_helping || statement_is_active(a->nodes, a->mode, s);
+        const bool may_run = is_active && (!needs_node(s) || has_node);
+        if (is_active && needs_node(s) && !is_dry)
+            strays_see(a, block, s);
         if ((may_run || is_dry) && !statement_each(a, s, execute, NULL) && !is_dispensable(a, s))
             return false;
         a->failed = NULL;
@@ -271,7 +291,7 @@ bool place_execute(struct action *a, const struct bound_place *p)
     if (p->kind == PLACE_NEW)
         return !is_dry || life_begin(a, 0, NULL, true);
     if (a->nodes->now->calls && a->life && !is_dry)
-        call_samples_at_place(a);
+        call_samples_at_place(a, block_delivers(p->block));
     if (a->life && a->life->creator && !a->nodes->now->calls && !block_delivers(p->block)) {
         if (!is_handler(a, p) && is_being_set_up(a))
             return true;
@@ -341,6 +361,11 @@ static bool place_hit(struct action *a, const struct bound_place *p, struct drd_
     } else {
         return true;
     }
+    if (a->file->versions && a->nodes->now->calls && block_delivers(p->block)) { /* The samples do without it. */
+        nodes_note(a->nodes, "later applies: %s", why.message);
+        a->nodes->now->disabled |= CHECK_APPLIES;
+        return true;
+    }
     if (!a->file->versions && !(a->file->is_guessed && a->hit->reader->problem == PROBLEM_FIELD))
         return error_copy(e, &why);
     action_abandon(a, from_fact, why.message);
@@ -372,6 +397,10 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
         return call_samples_hit(n, h);
     if (tests_hit(n->now->tests, cookie, h) || ((p->caller || p->callers.count) && !is_called_from(n->now, p, h)))
         return SESSION_GO_ON;
+    if (n->now->calls && block_find(p->block, WORD_step)) {
+        call_samples_at_step(n, h);
+        return SESSION_GO_ON;
+    }
 
     action_init(&a, n, h);
     if (n->now->calls) /* The place may change which nodes there are. */

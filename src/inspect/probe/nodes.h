@@ -21,6 +21,7 @@ struct life {
     uint64_t store;                  /* the address of the file's `store`, or a hash of its name; 0: not known */
     uint64_t creator;                /* Until another task samples it, this one may still be setting it up. */
     bool is_constructed;             /* Its constructor has returned. */
+    uint32_t cluster;                /* counts the lines `cluster` before its birth; 0: its process had none */
     uint32_t batch;                  /* see batches.c; 0: none */
     uint64_t maker, start_term;      /* the task that made it, and its term then */
     bool has_successor;
@@ -108,6 +109,8 @@ enum probe_check {
     CHECK_SOURCE = 1024,
 };
 
+#define PLACES_WATCHED 256 /* by strays.h: the first places of a file */
+
 struct action;
 struct binding;
 struct bound_place;
@@ -131,13 +134,14 @@ struct nodes {
     size_t facts;
     struct buffer encoded;
     uint64_t requests;
-    uint32_t batches;
-    bool has_vote_replies;            /* `grants` has seen a reply */
-    const struct probe_file *applied; /* the latest that fitted */
-    const struct probe_file *tried;   /* the latest that was meant for a program */
-    struct drd_error misfit;          /* of the first program that a file did not fit at all */
-    struct buffer notes;              /* what was left unchecked, one line each */
-    struct buffer unwatched;          /* the same for the parts of the run on which the probes gave up */
+    uint32_t batches, clusters;
+    bool has_vote_replies;              /* `grants` has seen a reply */
+    const struct probe_file *applied;   /* the latest that fitted */
+    const struct probe_file *tried;     /* the latest that was meant for a program */
+    struct drd_error misfit;            /* of the first program that a file did not fit at all */
+    struct buffer notes;                /* what was left unchecked, one line each */
+    struct buffer unwatched;            /* the same for the parts of the run on which the probes gave up */
+    uint8_t place_hits[PLACES_WATCHED]; /* see strays.c */
 
     bool was_resident; /* The process has read the facts itself. */
 
@@ -205,6 +209,8 @@ void action_local(struct action *a, const char *name, struct value v);
 /* made_up.c: after a sample with a guessed file. Ends the checks of a test that sets a state which Raft did not make.
  */
 void made_up_check(struct action *a, size_t first_fact, bool is_first, bool has_begun_to_lead);
+/* Before a node of a `cluster` begins to lead. Ends the checks if it needed no election: returns whether it did so. */
+bool made_up_succession_check(struct action *a, size_t first_fact);
 void made_up_finish(struct nodes *n); /* after the last hit */
 
 /* unseen.c: the life at hand begins in this term. Drops the last facts of the node's previous life if it has lost their

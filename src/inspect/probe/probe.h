@@ -24,9 +24,10 @@ struct probe_request {
 
 struct probe_summary {
     size_t nodes, clusters, facts;
-    bool was_resident;      /* The replayed process evaluated the probes itself. */
-    bool has_failed_replay; /* This is also set if probe_apply fails. */
-    bool is_unfit;          /* So is this: the file has a syntax error, or is for a program that it does not fit. */
+    bool was_resident;        /* The replayed process evaluated the probes itself. */
+    bool has_failed_replay;   /* This is also set if probe_apply fails. */
+    bool is_unfit;            /* So is this: the file has a syntax error, or is for a program that it does not fit. */
+    struct drd_error warning; /* about a place of the user's file that belongs to no node */
 };
 
 enum probe_need {

@@ -171,6 +171,7 @@ static bool result_take(struct nodes *n, const struct resident_result *result, s
     if (is_whole) {
         n->applied = n->tried = n->file[file];
         n->was_resident = true;
+        memcpy(n->place_hits, result->nodes.place_hits, sizeof n->place_hits);
     }
 
     /* Without lives, another file is tried. It would add to arrays that ARRAY_ADD did not allocate. */

@@ -550,6 +550,8 @@ static bool changes_report(struct action *a, struct sample *now)
     const bool is_elected = now->role == LEADER && !l->had_leader_value;
     if (is_elected && a->file->is_guessed && !a->is_aside && !followers_sample(a)) /* for their votes */
         return false;
+    if (is_elected && !has_new_term && made_up_succession_check(a, now->first_fact))
+        return true;
     role_report(a, now, has_new_term);
     const bool has_committed = now->commit > l->commit && now->commit <= INT64_MAX;
     if (a->is_at_call && has_committed && !node_each(a, WORD_snapshot, discarded_commit_report, now))
@@ -578,7 +580,7 @@ static bool changes_report(struct action *a, struct sample *now)
     l->commit = now->commit <= INT64_MAX ? now->commit : 0;
     if (a->nodes->facts > now->first_fact)
         made_up_check(a, now->first_fact, is_first, l->led != led);
-    if (l->waiting)
+    if (l->waiting && !a->is_at_call) /* That sample may be withdrawn, so call_samples.c waits for its end. */
         deliveries_flush(a);
     if (a->nodes->sampled && a->hit->reader->read && !a->is_at_call)
         a->nodes->sampled(a->nodes->context, a);

@@ -20,7 +20,7 @@
 #include "verdict/checked.h"
 
 #define FORMER_NAMES "probes_aliases" /* of the run: its fingerprints with probed facts that were replaced */
-#define UNFIT_FACT "probes_unfit_1"   /* of the run: why no file for C applied. Raise the number with those files. */
+#define UNFIT_FACT "probes_unfit_2"   /* of the run: why no file for C applied. Raise the number with those files. */
 #define WATCH_IN_VAIN                                                                                                  \
     "--watch-state found no object with a term and a vote or a log; name the fields in drd.probes (docs/own-raft.md)"
 
@@ -176,7 +176,8 @@ static bool verifies_leader(const struct raft_model *m)
 /* Marks and printed lines show the state without a replay. */
 static bool wants_c_library(const struct conclusion *c, struct store *s)
 {
-    return !c->hint.has_marks && !state_summary_load(s).has_facts && !c->model->shared.processes;
+    const bool shares_process = c->model->shared.processes && !probe_has_read_c_library(s);
+    return !c->hint.has_marks && !state_summary_load(s).has_facts && !shares_process;
 }
 
 /* If the file cannot be applied, the run keeps its answer. Debug information may be installed later, and the run may
@@ -274,7 +275,10 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
 {
     const struct probe_request r = request_for(c, run, wanted);
     /* An adapter may take a project's own protobuf messages for those of a library. */
-    const bool is_needed = !c->model->nodes || has_test_program(c->model) || sources_lack_state(run->store);
+    const bool lacks_state = !c->model->nodes || has_test_program(c->model) || sources_lack_state(run->store);
+    /* The guess does not know a library's habits. So it replaces a shipped file only if a failure has no cause. */
+    const bool is_unexplained = conclusion_is_red(c) && !c->verdict.cause.rule_break;
+    const bool is_needed = lacks_state || (is_unexplained && verdict_gap(&c->verdict, GAP_C_LIBRARY));
     const bool is_applied = guessing_extend(c, &r, is_needed, guessing);
     progress_finish(&bar);
     if (is_applied && guessing->is_first_native)
@@ -282,12 +286,19 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
     return is_applied;
 }
 
+/* Whether the probed facts are from a guess that was made because a shipped file for C did not fit. */
+static bool has_guessed_library(struct store *s, struct drd_error *misfit)
+{
+    return probed_is_guessed(s) && store_fact(s, UNFIT_FACT, misfit->message, sizeof misfit->message);
+}
+
 /* Probes give way to the other sources if they found no node, or if a guess found no leader or no log. */
 static bool sources_extend(struct conclusion *c, struct store *s)
 {
     if (!sources_use_probes(s))
         return sources_derive(s, &c->hint);
-    if (c->hint.has_wire && probe_has_read_c_library(s)) /* An adapter's messages and files must stay. */
+    const bool is_of_library = probe_has_read_c_library(s) || has_guessed_library(s, &(struct drd_error){0});
+    if (c->hint.has_wire && is_of_library) /* An adapter's messages and files must stay. */
         return sources_derive(s, &c->hint) || sources_drop_unjoined_probes(s);
     const bool lacks_leader = c->model->has_wrong_roles || !checked_reach(&c->verdict).led;
     const bool is_idle_guess = verdict_is_guessed(&c->verdict) && !c->verdict.finding;
@@ -464,6 +475,9 @@ void probing_note(struct conclusion *c, struct store *s)
     struct verdict *v = &c->verdict;
     notes_add(v, GAP_SOURCE_NOTE, sources_notes(s));
     lines_note(v, s);
+    struct drd_error misfit = {0};
+    if (has_guessed_library(s, &misfit))
+        verdict_gap_add(v, GAP_PROBE_NOTE, "what the library's probe file would add: %s", misfit.message);
     if (!sources_use_probes(s))
         return;
     v->record.probes = origin_of(s);

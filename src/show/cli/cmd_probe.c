@@ -162,7 +162,7 @@ static void missing_program_blame(const struct probe_request *r, struct drd_erro
 
 static bool facts_read(struct probe_request *r, struct drd_error *e)
 {
-    struct probe_summary s;
+    struct probe_summary s = {0};
     char *text = options.guess ? guessing_shared_text(r->store) : textfile_read(options.file, DRD_EXIT_USAGE, e);
     if (own_probes_is_watched(text)) {
         free(text);
@@ -184,6 +184,8 @@ static bool facts_read(struct probe_request *r, struct drd_error *e)
     free(text);
     if (is_read && !s.nodes)
         return error_set(e, DRD_EXIT_NOTHING, "%s fits the program, but no node was seen", r->name);
+    if (is_read && s.warning.exit_code)
+        fprintf(stderr, "drd: warning: %s\n", s.warning.message);
     if (is_read)
         fprintf(stderr, "drd: stored %zu facts of %zu node%s in %zu cluster%s; next: drd explain\n", s.facts, s.nodes,
                 s.nodes == 1 ? "" : "s", s.clusters, s.clusters == 1 ? "" : "s");
