@@ -73,7 +73,7 @@ static void reading_fini(struct reading *r)
 static void scene_read(struct reading *r, int nodes, const char *scene, const struct raft_groups *groups)
 {
     reading_fini(r);
-    *r = (struct reading){raft_model_create(), raft_conduct_create(true), .bonds = raft_bonds_create()};
+    *r = (struct reading){raft_model_create(), raft_conduct_create(true, false), .bonds = raft_bonds_create()};
     raft_groups_copy(&r->model->groups, groups);
     for (int i = 0; i < nodes; i++) {
         const char node = (char)('a' + i);
