@@ -33,6 +33,9 @@ public class Spread extends Raft {
         Long committed = 0L;
     }
 
+    /** It is complete before its node, and reaches the same fields. */
+    record Handler(Spread node) {}
+
     private final NodeId self;
     private final List<NodeId> others = new ArrayList<>();
     private final Storage storage = new Storage();
@@ -43,6 +46,7 @@ public class Spread extends Raft {
         self = new NodeId("s" + id);
         others.add(new NodeId("s" + (id % 3 + 1)));
         others.add(new NodeId("s" + ((id + 1) % 3 + 1)));
+        new Handler(this);
     }
 
     private LogEntry entry(int index) {

@@ -8,6 +8,7 @@ import java.util.Map;
 
 /** The candidates that names and types suggest for one node. They add up over time, because fields are set late. */
 final class Guess {
+    static final int ALL_KEYS = Key.WITH_CANDIDATES.length + 1; // with the log
     private static final int MOST_PER_KEY = 8;
 
     /** A line of a probe file without its keyword. */
@@ -66,7 +67,7 @@ final class Guess {
     }
 
     boolean lacksOnlyMembers() {
-        return keys() + (best(Key.MEMBERS) == null ? 1 : 0) == Key.WITH_CANDIDATES.length + 1;
+        return keys() + (best(Key.MEMBERS) == null ? 1 : 0) == ALL_KEYS;
     }
 
     void update() {

@@ -129,14 +129,13 @@ final class Node {
         }
     }
 
-    /**
-     * A node in term 0 is not reported yet. Its parts may still be put together, and another object may turn out to be
-     * the node.
-     */
+    /** In term 0, the node's parts may still be put together, and another object may turn out to be the node. */
     private boolean mayAnnounce(int keys, boolean isAtBirth) {
         Object term = valueOf(Key.TERM, values), role = valueOf(Key.ROLE, values);
         boolean isFollower = role == null || role.equals("follower");
-        if (orZero(term) <= 0 && isFollower && orZero(valueOf(Key.COMMIT, values)) <= 0) {
+        boolean isBlank = orZero(term) <= 0 && isFollower && orZero(valueOf(Key.COMMIT, values)) <= 0;
+        boolean isComplete = guess != null ? guess.keys() == Guess.ALL_KEYS : !(root instanceof Class);
+        if (isBlank && !isComplete) {
             return false;
         }
         if (term == null) {
@@ -150,7 +149,7 @@ final class Node {
         if (guess != null && !isRewritten && Fields.hasOnlyAccessors(Fields.classOf(root))) {
             return false;
         }
-        heldChanges += (keys & (Key.TERM.bit | Key.COMMIT.bit)) != 0 ? 1 : 0;
+        heldChanges += !isBlank && (keys & (Key.TERM.bit | Key.COMMIT.bit)) != 0 ? 1 : 0;
         return !isFollower || heldChanges > CHANGES_WHILE_BUILT || !isBeingBuilt(isAtBirth);
     }
 

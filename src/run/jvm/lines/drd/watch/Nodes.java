@@ -182,7 +182,7 @@ final class Nodes {
         List<Node> parts = new ArrayList<>();
         for (Node node : all) {
             if (node.root == object || sharesState(node, guess)) {
-                if (node.root == object || !isRicher(guess, node.guess)) {
+                if (node.root == object || !isRicher(guess, node)) {
                     return null;
                 }
                 parts.add(node);
@@ -200,9 +200,13 @@ final class Nodes {
             guess.keys() == model.keys() && !guess.best(Key.TERM).path.equals(model.best(Key.TERM).path);
     }
 
-    /** A test has the members too, and a variable that points to one node after the other. */
-    private static boolean isRicher(Guess guess, Guess former) {
+    private static boolean isRicher(Guess guess, Node node) {
+        Guess former = node.guess;
         former.update();
+        if (guess.keys() == former.keys()) { // A handler reaches the same fields through its node.
+            return !node.isAnnounced && guess.best(Key.TERM).depth < former.best(Key.TERM).depth;
+        }
+        // A test has the members too, and a variable that points to one node after the other.
         return guess.keys() > former.keys() && (!former.lacksOnlyMembers() || guess.best(Key.TERM).hasFinalHolder);
     }
 
