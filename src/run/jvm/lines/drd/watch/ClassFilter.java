@@ -10,7 +10,17 @@ final class ClassFilter {
                                            "commitindex", "follower", "logentry", "logentries", "peers"};
     private static final String LOG_CLASSES = " log logs journal wal storage ";
 
+    private static final int INITIALS = initials(); // one bit for each letter
+
     private ClassFilter() {}
+
+    private static int initials() {
+        int bits = 0;
+        for (String word : WORDS) {
+            bits |= 1 << (word.charAt(0) & 31);
+        }
+        return bits;
+    }
 
     static boolean mayBeRaft(String name, byte[] bytes) {
         int at = POOL;
@@ -43,7 +53,8 @@ final class ClassFilter {
             byte letter = bytes[at];
             boolean isUpper = letter >= 'A' && letter <= 'Z';
             boolean isLower = letter >= 'a' && letter <= 'z';
-            if ((isUpper || isLower && !isInWord) && startsWord(bytes, at, end)) {
+            boolean mayStart = (isUpper || isLower && !isInWord) && (INITIALS >> (letter & 31) & 1) != 0;
+            if (mayStart && startsWord(bytes, at, end)) {
                 return true;
             }
             isInWord = isUpper || isLower;

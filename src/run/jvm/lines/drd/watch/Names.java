@@ -1,9 +1,12 @@
 package drd.watch;
 
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** What the name of a field suggests. A name is only a hint: types narrow it, and DRD confirms it by behaviour. */
@@ -24,12 +27,23 @@ public final class Names {
     private static final String NOT_THE_LOG =
         COMMIT + " uncommitted pending applied buffer buffered cache cached queue batch unstable new temp tmp sent ";
     private static final String SNAPSHOT = " snapshot snapshotted snap included include compacted ";
+    private static final Map<String, Set<String>> sets = new ConcurrentHashMap<>();
+    private static final Map<String, String[]> wordsOfName = new ConcurrentHashMap<>();
     private static final Map<String, int[]> known = new ConcurrentHashMap<>();
 
     private Names() {}
 
     /** "mVotedFor" and "VOTED_FOR_" both end with "voted" and "for". */
     static String[] words(String name) {
+        String[] words = wordsOfName.get(name);
+        if (words == null) {
+            words = split(name);
+            wordsOfName.put(name, words);
+        }
+        return words;
+    }
+
+    private static String[] split(String name) {
         List<String> words = new ArrayList<>();
         int start = 0;
         for (int at = 0; at <= name.length(); at++) {
@@ -49,15 +63,25 @@ public final class Names {
         return Character.isUpperCase(name.charAt(at)) && (Character.isLowerCase(name.charAt(at - 1)) || isBeforeLower);
     }
 
-    /** Each word of `list` has a blank on both sides. */
-    static boolean isIn(String word, String list) {
-        return list.contains(" " + word + " ");
+    /** Blanks separate the words of `list`. A cold JVM takes long to search a text, so each list becomes a set. */
+    public static boolean isIn(String word, String list) {
+        return setOf(list).contains(word);
+    }
+
+    private static Set<String> setOf(String list) {
+        Set<String> set = sets.get(list);
+        if (set == null) {
+            set = new HashSet<>(Arrays.asList(list.split(" ")));
+            sets.put(list, set);
+        }
+        return set;
     }
 
     private static int count(String[] words, String list) {
+        Set<String> set = setOf(list);
         int count = 0;
         for (String word : words) {
-            count += isIn(word, list) ? 1 : 0;
+            count += set.contains(word) ? 1 : 0;
         }
         return count;
     }
@@ -68,7 +92,15 @@ public final class Names {
 
     /** Has the name a word of `needed`, and otherwise only words of `allowed`? */
     private static boolean consistsOf(String[] words, String needed, String allowed) {
-        return count(words, needed) > 0 && count(words, needed + allowed + OWN) == words.length;
+        if (count(words, needed) == 0) {
+            return false;
+        }
+        for (String word : words) {
+            if (!isIn(word, needed) && !isIn(word, allowed) && !isIn(word, OWN)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     static int rank(Key key, String name) {
@@ -134,7 +166,7 @@ public final class Names {
     }
 
     private static int members(String[] words) {
-        String plural =
+        final String plural =
             " peers members nodes servers voters replicas others neighbors neighbours addresses addrs ports ";
         if (count(words, " vote votes voted granted alive active connected dead failed learners clients ") > 0) {
             return NONE;

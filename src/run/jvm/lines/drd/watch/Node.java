@@ -6,7 +6,7 @@ import java.util.List;
 
 /** One watched object. It is read again after each write to one of its sources, and writes a line if it has changed. */
 final class Node {
-    /** The guess is repeated for this many readings, and then ever more rarely. */
+    /** An incomplete guess is repeated for this many readings. Any guess is repeated ever more rarely. */
     private static final int EARLY_READINGS = 16;
     /** A constructor may run the node's whole life. Loading changes the term and the commit index once each. */
     private static final int CHANGES_WHILE_BUILT = 2;
@@ -67,8 +67,9 @@ final class Node {
     private void updateGuess(int keys) {
         readings++;
         boolean mayShowEntry =
-            !guess.log.isDecided() && (keys & (Key.LOG.bit | Key.COMMIT.bit)) != 0 && guess.log.hasList();
-        if (readings > 1 && (readings <= EARLY_READINGS || Integer.bitCount(readings) == 1 || mayShowEntry)) {
+            (keys & (Key.LOG.bit | Key.COMMIT.bit)) != 0 && guess.log.hasList() && !guess.log.isDecided();
+        boolean isEarly = readings <= EARLY_READINGS && guess.keys() < Guess.ALL_KEYS;
+        if (readings > 1 && (isEarly || Integer.bitCount(readings) == 1 || mayShowEntry)) {
             guess.update();
         } else if (description != null) {
             return;

@@ -42,10 +42,6 @@ final class WriteReports extends MethodVisitor {
         receiverLocal = freeLocal + 1;
     }
 
-    private static boolean isIn(String name, String list) {
-        return list.contains(" " + name + " ");
-    }
-
     private void callHook(String name, String parameters) {
         super.visitMethodInsn(Opcodes.INVOKESTATIC, "drd/watch/Hook", name, "(" + parameters + ")V", false);
         owner.isChanged = true;
@@ -169,7 +165,7 @@ final class WriteReports extends MethodVisitor {
     public void visitMethodInsn(int opcode, String holder, String name, String type, boolean isInterface) {
         boolean hasReceiver = opcode != Opcodes.INVOKESTATIC && !name.equals("<init>");
         boolean isAtomic = hasReceiver && changesAtomic(holder, name);
-        boolean isView = hasReceiver && isIn(name, VIEWS) && type.endsWith(";");
+        boolean isView = hasReceiver && Names.isIn(name, VIEWS) && type.endsWith(";");
         boolean isChange = hasReceiver && (changesContainer(name) || mayChangeResults(holder, name));
         Type[] operands = isAtomic || isView || isChange ? Type.getArgumentTypes(type) : null;
         if (operands != null) {
@@ -185,11 +181,11 @@ final class WriteReports extends MethodVisitor {
             super.visitInsn(Opcodes.DUP);
             pushReceiver();
             callHook("viewed", OBJECT + OBJECT);
-        } else if (isChange && isIn(name, ANYWHERE)) {
+        } else if (isChange && Names.isIn(name, ANYWHERE)) {
             pushReceiver();
             callHook("rearranged", OBJECT);
         } else if (isChange) {
-            boolean hasKey = operands.length > 0 && (!isIn(name, AT_AN_END) || name.equals("remove"));
+            boolean hasKey = operands.length > 0 && (!Names.isIn(name, AT_AN_END) || name.equals("remove"));
             reportChange(hasKey ? operands[0] : null);
         }
         if (hasBound && name.startsWith("forEach")) {
@@ -204,7 +200,7 @@ final class WriteReports extends MethodVisitor {
     }
 
     private static boolean changesContainer(String name) {
-        return isIn(name, AT_AN_END) || isIn(name, AT_A_KEY) || isIn(name, ANYWHERE);
+        return Names.isIn(name, AT_AN_END) || Names.isIn(name, AT_A_KEY) || Names.isIn(name, ANYWHERE);
     }
 
     /** In entries.forEach(log::add), the call of add is in a class that no agent can rewrite. */
@@ -218,7 +214,7 @@ final class WriteReports extends MethodVisitor {
             super.visitVarInsn(Opcodes.ASTORE, boundLocal);
             locals = Math.max(locals, boundLocal + 1);
             hasBound = true;
-            isBoundAtEnd = isIn(target.getName(), AT_AN_END);
+            isBoundAtEnd = Names.isIn(target.getName(), AT_AN_END);
         }
         super.visitInvokeDynamicInsn(name, type, bootstrap, arguments);
     }
