@@ -115,6 +115,18 @@ static void visit_read(struct pass *p, struct request *q, struct site *site, uin
     }
 }
 
+/* The line must not be the excerpt's last. */
+static bool encloses_next(const struct excerpt_line *line)
+{
+    return strspn(line[1].text, " ") > strspn(line->text, " ");
+}
+
+/* A full screen drops such a guard before the lines below it. */
+static bool leaves_early(const struct request *q, const struct excerpt_line *line)
+{
+    return line < q->excerpt->line + q->main && !encloses_next(line);
+}
+
 /* Takes the values of a visit, which may be NULL. A value that the line above has already shown is left out. */
 static void request_finish(struct pass *p, struct request *q, const struct sighting *seen)
 {
@@ -124,7 +136,7 @@ static void request_finish(struct pass *p, struct request *q, const struct sight
         for (const struct excerpt_value *v = seen->line[i].value; v < seen->line[i].value + seen->line[i].values; v++) {
             bool is_repeat = false;
             for (const struct excerpt_line *above = x->line; above < x->line + i; above++)
-                for (size_t k = 0; k < above->values; k++)
+                for (size_t k = 0; k < above->values && !leaves_early(q, above); k++)
                     is_repeat |= !strcmp(above->value[k].name, v->name) && !strcmp(above->value[k].text, v->text);
             if (!is_repeat)
                 x->line[i].value[x->line[i].values++] = *v;
@@ -382,9 +394,8 @@ static void sites_add(struct pass *p, struct request *q, size_t first, size_t en
 static bool is_passed_condition(const struct excerpt_line *line)
 {
     const char *text = line->text + strspn(line->text, " ");
-    const bool is_enclosing = strspn(line[1].text, " ") > strspn(line->text, " ");
     if (syntax_is_condition(text))
-        return is_enclosing || text_starts(text, "if");
+        return encloses_next(line) || text_starts(text, "if");
     return text_starts(text, "let ") ? strstr(text, " else {") != NULL : text_ends(text, "?;");
 }
 
