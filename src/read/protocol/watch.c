@@ -139,6 +139,11 @@ void watch_warnings_print(const struct watch *w, FILE *out)
     for (const struct hook_problem *p = w->problem; p < w->problem + w->problems; p++)
         fprintf(out, "--watch-state in %s: %s\n", name_of(w, p->process), p->text);
 
+    if (w->has_nodes && watch_guess_has_idle_log(w->guess))
+        fputs("--watch-state did not check the logs, because the guessed list stayed empty while nodes committed; "
+              "write the lines log and entry in drd.probes\n",
+              out);
+
     if (w->steps.has_twins)
         fputs("--watch-state saw two objects with the same id at the same time; let a test stop its old nodes, or "
               "correct the id in drd.probes\n",

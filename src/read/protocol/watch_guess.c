@@ -48,7 +48,8 @@ struct first_copy {
 struct watch_guess {
     bool is_given, is_finished;
     bool has_elected;
-    bool has_lost_log; /* A hook stopped reading a log, so the indexes that it had given may be wrong. */
+    bool has_entry;    /* Some log has held more than a placeholder. */
+    bool has_lost_log; /* The log is the wrong list, or a hook stopped reading it and may have given wrong indexes. */
     struct candidates field[FIELDS], parts;
     struct object **object;
     size_t objects;
@@ -190,6 +191,7 @@ static void entry_see(struct watch_guess *g, const struct object *o, json_int_t 
     json_t *value, *parts = json_array_get(entry, 1);
     const json_int_t term = json_integer_value(json_array_get(entry, 0));
     json_object_foreach(parts, name, value) candidate_find(&g->parts, name);
+    g->has_entry |= term > 0 || index > 1;
     if (term <= 0) /* All logs may begin with the same placeholder. */
         return;
 
@@ -383,6 +385,21 @@ static bool nodes_find(struct watch_guess *g)
     return has_node;
 }
 
+/* A list that stays empty for the whole run while nodes commit is a queue or a cache. One early commit does not show
+ * that, because it may be the bug. */
+bool watch_guess_has_idle_log(const struct watch_guess *g)
+{
+    if (g->is_given || g->has_entry)
+        return false;
+    for (size_t i = 0; i < g->objects; i++) {
+        const json_t *line = g->object[i]->latest;
+        if (g->object[i]->is_node && json_object_get(line, "log") &&
+            json_integer_value(chosen_value(g, line, COMMIT)) > 0)
+            return true;
+    }
+    return false;
+}
+
 bool watch_guess_finish(struct watch_guess *g)
 {
     assert(!g->is_finished);
@@ -401,6 +418,7 @@ bool watch_guess_finish(struct watch_guess *g)
     } else {
         id_and_vote_choose(g);
         members_choose(g);
+        g->has_lost_log |= watch_guess_has_idle_log(g);
     }
     return has_node && (g->field[ID].chosen || !has_shared_process(g));
 }

@@ -148,6 +148,14 @@ static void roles_and_members(void **state)
 
 #define LOG_FILE "'file':'node n Node\\nlog n.log, 1\\nentry i, e.term'"
 
+static void idle_log(void **state)
+{
+    (void)state;
+#define EARLY_COMMIT "1.0 0 'term':{'t':1},'commit':{'c':0},'first':1,'log':[]," LOG_FILE, "1.0 1 'commit':{'c':1}"
+    guess_check(LINES(EARLY_COMMIT), LINES("WRITE THESE LINES: log"), LINES("n.log"));
+    guess_check(LINES(EARLY_COMMIT, "1.0 2 'log':[[1,{'e.key':'a'}]]"), LINES("n.log, 1"), LINES("THESE LINES"));
+}
+
 static void commands(void **state)
 {
     (void)state;
@@ -222,9 +230,9 @@ static void unseen_writes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ids_and_votes), cmocka_unit_test(roles_and_members), cmocka_unit_test(commands),
-        cmocka_unit_test(joined_writes), cmocka_unit_test(truncations),       cmocka_unit_test(restarts),
-        cmocka_unit_test(unseen_writes),
+        cmocka_unit_test(ids_and_votes), cmocka_unit_test(roles_and_members), cmocka_unit_test(idle_log),
+        cmocka_unit_test(commands),      cmocka_unit_test(joined_writes),     cmocka_unit_test(truncations),
+        cmocka_unit_test(restarts),      cmocka_unit_test(unseen_writes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -156,9 +156,6 @@ class Node:
         try:
             changed = self.log.update(self.shape, root, -1 if commit is None else commit, write.subscripts, write.root)
             line.has_fitted = True
-            has_committed = self.is_pending and "commit" in write.keys and (commit or 0) > 0
-            if not self.is_log_final and has_committed and self.value("role") == "leader":
-                raise Unknown("%s stays empty while the leader commits" % line.text)
             return changed
         except Unknown as unknown:
             self.drop_log(unknown.args[0])
