@@ -24,9 +24,8 @@ constants: dict[int, dict[int, str]] = {}  # the roles of numbers, by the addres
 class Found:
     """One field, and the way to it from the node."""
 
-    def __init__(self, path: list[str], holder: Any, value: Any, inside: list[str]) -> None:
+    def __init__(self, path: list[str], holder: Any, value: Any) -> None:
         self.path, self.holder, self.value = path, holder, value
-        self.inside = inside  # the names of the dicts on the path
         self.name = path[-1]
         self.text = ".".join(["n", *path])
 
@@ -103,7 +102,7 @@ class Survey:
     def __init__(self, root: Any) -> None:
         self.root = root
         self.found: dict[str, list[Found]] = {}
-        level, seen = [Found([""], None, root, [])], [root]
+        level, seen = [Found([""], None, root)], [root]
         for depth in range(1, MAX_DEPTH + 1):
             fields = [field for holder in level for field in self.look_into(holder)]
             level = []
@@ -113,10 +112,12 @@ class Survey:
                 if not is_other_node and not is_too_deep and not any(field.value is other for other in seen):
                     seen.append(field.value)
                     level.append(field)
+        for term in self.found.get("term", [])[:1]:
+            if "role" not in self.kinds() and term.path[1:] and names.is_role_class(type(term.holder).__name__):
+                self.found["role"] = [Found(term.path[:-1], root, term.holder)]
 
     def look_into(self, holder: Found) -> list[Found]:
         path = holder.path if holder.holder is not None else []
-        inside = holder.inside + path[-1:] if is_a(holder.value, dict) else holder.inside
         is_in_log = bool(path) and names.kind_of(path[-1]) == "log" and not is_a(holder.value, dict)
         helpers, candidates = [], []
         for name, value in named_fields(holder.value).items():
@@ -124,9 +125,9 @@ class Survey:
             if is_in_log and not kind:
                 kind = "log"  # The list in a wrapper may have any name.
             if kind:
-                candidates.append((kind, Found([*path, name], holder.value, value, inside)))
+                candidates.append((kind, Found([*path, name], holder.value, value)))
             if is_helper(value) and not (kind == "id" and id_of(value) is not None):
-                helpers.append(Found([*path, name], holder.value, value, inside))
+                helpers.append(Found([*path, name], holder.value, value))
         for kind, found in sorted(candidates, key=lambda candidate: names.rank_of(candidate[1].name)):
             if fits(kind, found):
                 self.found.setdefault(kind, []).append(found)
@@ -184,11 +185,15 @@ class Survey:
         return shape
 
     def written_names(self) -> dict[str, set[str]]:
-        """Returns the names of the best fields and of the dicts that hold them, with the keys that they affect."""
+        """Returns the names of the best fields and of the dicts that hold them, with the keys that they affect.
+
+        A program may also replace the object that holds the term, and with it the other fields of that object."""
+        to_term = [name for term in self.found.get("term", [])[:1] for name in term.path[:-1]]
         wanted: dict[str, set[str]] = {}
         for kind, key in names.KEYS.items():
             for found in self.found.get(kind, [])[: 1 if kind == "members" else 2]:
-                for name in [*found.inside, found.name]:
+                own_names = found.path[-2:] if is_a(found.holder, dict) else [found.name]
+                for name in own_names + [name for name in found.path if name in to_term]:
                     wanted.setdefault(name, set()).add(key)
         return wanted
 
@@ -215,10 +220,6 @@ def best_survey(thing: Any, module: Any) -> Survey | None:
         surveys += [Survey(fields[name]) for name in dict.fromkeys(found.path[0] for found in terms if found.path[1:])]
     if module and (thing is None or any(thing is value for value in list(vars(module).values()))):
         surveys.append(Survey(module))
-    surveys = [one for one in surveys if one.is_node() and not is_a(one.root, dict) and not is_for_one_role(one.root)]
+    surveys = [one for one in surveys if one.is_node() and not is_a(one.root, dict)]
+    surveys = [one for one in surveys if not names.is_role_class(type(one.root).__name__)]
     return max(surveys, key=Survey.merit) if surveys else None
-
-
-def is_for_one_role(thing: Any) -> bool:
-    name = type(thing).__name__.lower()
-    return len(name) > 1 and name.removesuffix("state").removesuffix("role").endswith(names.ROLES)

@@ -48,6 +48,10 @@ class Modules:
             if self.is_guess:
                 kinds = {name: names.kind_of(name) for name in module.names if not name.isupper()}
                 self.want({name: {names.KEYS[kind]} for name, kind in kinds.items() if kind in names.KEYS})
+                # The field that gets an object of such a class may have any name.
+                role_classes = {name: {"role"} for name in module.names if names.is_role_class(name)}
+                self.want(role_classes)
+                self.telling.update(role_classes)
                 self.telling.update(
                     name for name, kind in kinds.items() if kind in TELLING and name.strip("_") != "log"
                 )
@@ -63,10 +67,9 @@ class Modules:
 
     def found(self, wanted: dict[str, set[str]]) -> None:
         """A node has fields with these names."""
-        if not self.telling.issuperset(wanted):
-            self.telling.update(wanted)
-            self.want(wanted)
-            self.refresh()
+        self.telling.update(wanted)
+        self.want(wanted)
+        self.refresh()
 
     def follow_getters(self, module: WatchedModule) -> None:
         """The value of a getter changes with the fields that it reads."""

@@ -64,6 +64,12 @@ def rank_of(name: str) -> int:
     return KINDS.get(plain(name), ("", len(KINDS)))[1]
 
 
+def is_role_class(name: str) -> bool:
+    """Whether an object of this class stands for one role, as with `Follower` or `RaftLeaderState`."""
+    is_class = name.lstrip("_")[:1].isupper() and not name.isupper()
+    return is_class and name.lower().removesuffix("state").removesuffix("role").endswith(ROLES)
+
+
 def role_in(name: str) -> str | None:
     """Returns the role in a name such as `STATE_LEADER`, `PreCandidate` or `F`."""
     name = name.lower()

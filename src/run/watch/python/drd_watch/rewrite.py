@@ -35,6 +35,10 @@ def chain_of(node: Any) -> list[str]:
     return [node.id if type(node) is ast.Name else ""]
 
 
+def is_new_role(value: Any) -> bool:
+    return type(value) is ast.Call and names.is_role_class(chain_of(value.func)[-1])
+
+
 def located(node: Any, model: Any) -> Any:
     node.lineno = node.end_lineno = model.lineno
     node.col_offset = node.end_col_offset = model.col_offset
@@ -109,6 +113,8 @@ class Rewriter:
         keys = self.keys_of(chain)
         if type(target) is ast.Subscript:
             keys |= self.keys_of(chain_of(target.value))
+        if type(statement) is not ast.Delete and is_new_role(statement.value):
+            keys.add("role")
         is_local = type(target) is ast.Name and target.id not in self.globals
         if not keys or is_local and not ("log" in keys and type(statement) is ast.AugAssign):
             return []
