@@ -33,6 +33,8 @@ static void step_add(struct diagnostic *d, const struct verdict *v, unsigned unr
         diagnostic_note(d, NOTE_NEXT, "%s", advice);
     else if (would_watching_help(v))
         diagnostic_note(d, NOTE_NEXT, WATCH_ADVICE);
+    else if (checked_saw_no_log(v) && v->record.is_watched && checked_has_watchable_process(v))
+        diagnostic_note(d, NOTE_NEXT, "describe the log in drd.probes (\"Correct the guess\" in docs/own-raft.md)");
     else if (unseen_logs_need_state(d, v)) /* The advice fills its row, so that the example has a row of its own. */
         diagnostic_note(d, NOTE_NEXT,
                         "let each node print this line (\"Check your own Raft\" in docs/own-raft.md): "

@@ -446,9 +446,13 @@ static void lines_note(struct verdict *v, struct store *s)
 
     if (lines.is_guessed && lines.has_facts)
         watched_guess_note(v, s);
+    const bool has_missed_nodes =
+        v->record.is_watched && !lines.has_facts && !warning && checked_has_watchable_process(v);
+    if (has_missed_nodes && v->model->nodes)
+        verdict_gap_add(v, GAP_SOURCE_NOTE, "the nodes' state: " WATCH_IN_VAIN);
     if (lines.is_unfit && warning)
         verdict_gap_set(v, GAP_PROBE_FILE, warning[0]);
-    else if (!warning && !v->model->nodes && v->record.is_watched && checked_has_watchable_process(v))
+    else if (has_missed_nodes && !v->model->nodes)
         verdict_gap_set(v, GAP_NODES_MISSED, WATCH_IN_VAIN);
     else if (lines.has_gaps && v->model->nodes)
         verdict_gap_add(v, GAP_STATE_LINES, "some state lines were unreadable, so DRD missed what the nodes did then");

@@ -28,12 +28,14 @@ const char *verdict_site_words(const struct verdict *v)
     return v->frames ? sites[v->site].words : NULL;
 }
 
-/* These libraries carry the calls of every program. */
+/* These libraries carry the calls of every program, and so does Python's own library. Its frames have no offset. */
 static bool is_plumbing(const struct replay_frame *f)
 {
     static const char *const prefix[] = {"libuv.",    "libev.", "libevent",  "libc.", "libpthread",
                                          "libstdc++", "libssl", "libcrypto", NULL};
-    return text_starts_any(f->object, prefix);
+    const bool is_script = !f->offset && text_ends(f->file, ".py");
+    return text_starts_any(f->object, prefix) ||
+           (is_script && program_owner(NULL, f->file, f->function) == CODE_RUNTIME);
 }
 
 /* Returns what follows the bracket that closes the one at `open`. A long name may have been cut before that. */

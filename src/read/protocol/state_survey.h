@@ -16,7 +16,7 @@ struct state_survey {
     struct generations generations;
     bool is_buffered;
     bool has_late_line; /* Every printed line may be late. */
-    bool lists_self; /* A node is among its own members, so that list is not just its peers. */
+    bool lists_self;    /* A node is among its own members, so that list is not just its peers. */
 
     bool leads_term_zero; /* A leader has created entries in term 0, which the model takes for no term. */
     bool has_first, has_first_zero;
