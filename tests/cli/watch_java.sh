@@ -87,6 +87,10 @@ watch hidden.drd shapes.Hidden
 "$drd" explain hidden.drd >out || true
 has '^VERDICT +unknown'
 says 'no known field gives its first index'
+expect 0 "$drd" simulate --watch-state -o handled.drd -- java -cp classes Handled
+"$drd" explain -v handled.drd >out || true
+says 'cannot tell the index of the first element of n.log,'
+lacks 'n.owner.log'
 
 # A file has other names, and calls getters.
 cat >drd.probes <<'END'

@@ -11,6 +11,9 @@ import java.util.Map;
 final class LogGuess {
     private static final String COMPACTS = " snapshot snapshots compact compaction ";
 
+    /** Why the log is left out, or null. Most guessed objects never become nodes, so only a node reports it. */
+    String problem;
+
     private String lines = "";
     private boolean hasList, isDecided;
     private boolean wasEmpty; // before any snapshot, so the log has no placeholder
@@ -204,8 +207,8 @@ final class LogGuess {
         boolean isClear = !hasCompacted() || hasPlaceholder || wasEmpty || isStartExact() || isAfterSnapshot;
         String byField = isClear ? firstByField(first, hasPlaceholder) : null;
         if (byField == null) {
-            Output.problem("cannot tell the index of the first element of " + list.path +
-                           ", so that log is left out; write the line log in a probe file");
+            problem = "cannot tell the index of the first element of " + list.path +
+                      ", so that log is left out; write the line log in a probe file";
         }
         return lines(byField, "i", first);
     }

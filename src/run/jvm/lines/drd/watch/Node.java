@@ -190,6 +190,9 @@ final class Node {
     }
 
     private void report(int keys) {
+        if (guess != null && guess.log.problem != null) {
+            Output.problem(guess.log.problem);
+        }
         StringBuilder line = lineWithCandidates();
         if (snapshot != null) {
             Output.value(Output.key(line, Key.SNAPSHOT.word), snapshot);
