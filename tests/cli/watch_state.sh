@@ -174,6 +174,14 @@ lacks 'T[0-9][0-9]'
 "$drd" explain inside1.drd >out || true
 says 'T15.*n3, after a restart, is in term 1; it had been in term 2'
 
+# Without the role, DRD cannot know that the cluster has no leader.
+sed 's/role/mood/g; s/^elect(2)$/for term in range(2, 30): elect(term)/; /^nodes.2./d' inside.py >moods.py
+sed -i 's/self.id, self.term,/self.commit_index, &/; s/= id, 0,/= 0, id, 0,/' moods.py
+expect 0 "$drd" simulate --watch-state -o moods.drd -- /usr/bin/python3 moods.py
+expect 2 "$drd" explain moods.drd
+has '^CHECKED *3 nodes'
+lacks 'No leader'
+
 # shrink, verify and a saved case watch their runs without the option.
 expect 0 "$drd" shrink -o small.drd bad.drd
 expect 1 "$drd" explain small.drd

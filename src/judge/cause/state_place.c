@@ -138,13 +138,26 @@ static enum anchor_field field_of_violation(const struct raft_finding *f)
     }
 }
 
+/* A frame of Java has its package in the path of its file. */
+static bool is_of_runtime(const struct replay_frame *f)
+{
+    if (!text_is(f->object, "java"))
+        return program_owner(NULL, f->file, f->function) == CODE_RUNTIME;
+
+    char class[sizeof f->file];
+    text_copy(f->file, class, sizeof class);
+    for (char *slash = class; (slash = strchr(slash, '/'));)
+        *slash = '.';
+    return program_owner(NULL, NULL, class) == CODE_RUNTIME;
+}
+
 /* Leaves out the runtime's own frames. */
 static size_t frames_read(const char *stack, struct replay_frame out[FRAMES_MAX])
 {
     size_t kept = 0;
     const size_t count = stack_text_read(stack, out, FRAMES_MAX);
     for (size_t i = 0; i < count; i++) {
-        if (program_owner(NULL, out[i].file, out[i].function) != CODE_RUNTIME)
+        if (!is_of_runtime(&out[i]))
             out[kept++] = out[i];
     }
     return kept;

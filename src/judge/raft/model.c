@@ -249,7 +249,10 @@ static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *f
     n->incarnation = p->incarnation;
     n->process = p->number;
     n->is_sampled |= fact->is_sampled && fact->kind != RAFT_FACT_COMMITTED;
-    n->is_timely |= fact->kind == RAFT_FACT_NODE && fact_is_printed(fact) && (fact->index & STATE_IS_TIMELY);
+    if (fact->kind == RAFT_FACT_NODE && fact_is_printed(fact)) {
+        n->is_watched |= (fact->index & STATE_IS_WATCHED) != 0;
+        n->is_timely |= (fact->index & STATE_IS_TIMELY) != 0;
+    }
     n->speaks |=
         !on_disk(fact) && !fact_is_incident(fact) && fact->kind != RAFT_FACT_TRUNCATE && fact->kind != RAFT_FACT_SNAPSHOT;
     return n;

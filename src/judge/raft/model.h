@@ -112,6 +112,7 @@ struct raft_node {
     uint64_t fell_from;      /* term that its file had before the one it has; 0: it did not fall, or is back there */
     bool own_log;              /* it shows its log itself: disk or marks */
     bool is_sampled;           /* as raft_fact has it */
+    bool is_watched;           /* STATE_IS_WATCHED */
     bool is_timely;            /* STATE_IS_TIMELY: no other node knows of an entry before its sample shows it */
     bool disk;                 /* it shows its log by files: what is not durable there is not durable */
     uint64_t base, last;       /* entries from `base` to `last` may be in `log`; of the one at `base` only the term */

@@ -200,8 +200,21 @@ static bool period_add(const struct search *s, struct stall_period p, uint64_t f
     return true;
 }
 
+/* A hook that has not found the role shows every term, and no leader. */
+static bool cannot_see_leaders(const struct raft_model *m)
+{
+    for (size_t i = 0; i < m->nodes; i++) {
+        if (!m->node[i].is_watched || m->node[i].role_term)
+            return false;
+    }
+    return m->nodes && !m->messages;
+}
+
 static void find_never_led(const struct search *s)
 {
+    if (cannot_see_leaders(s->model))
+        return;
+
     struct stall_period p = {.kind = STALL_NO_LEADER, .cluster = s->cluster, .member = -1};
     p.elections = s->progress->elections;
     /* Without an election, these may be tools that only wrote the files of a cluster. */

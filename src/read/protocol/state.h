@@ -15,6 +15,7 @@
 #define STATE_ALL_PRINT (1u << 30)
 /* Likewise: a hook has reported each change of the logs before its process sent anything. */
 #define STATE_IS_TIMELY (1u << 29)
+#define STATE_IS_WATCHED (1u << 28) /* Likewise: its facts come from a hook. */
 
 /* Reads the lines unless the run has their facts already. True: the run has changed. */
 bool state_derive(struct store *s);

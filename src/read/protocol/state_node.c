@@ -426,6 +426,7 @@ static void life_begin(struct comparison *c)
 
     struct raft_fact node = {.kind = RAFT_FACT_NODE, .index = c->all->do_all_print ? STATE_ALL_PRINT : 0};
     node.index |= c->all->survey->has_late_line ? 0 : STATE_IS_TIMELY;
+    node.index |= line->is_watched ? STATE_IS_WATCHED : 0;
     text_copy(line->id, node.peer, sizeof node.peer);
     fact_add(c, &node);
 }

@@ -146,6 +146,12 @@ static bool has_role(const json_t *state, const char *role)
     return text_is(json_string_value(json_object_get(state, "role")) ?: "", role);
 }
 
+/* A node may vote for itself before it resets the vote for its next term. Nobody can have counted on that vote yet. */
+static bool has_own_vote(const json_t *state)
+{
+    return json_equal(json_object_get(state, "vote"), json_object_get(state, "id"));
+}
+
 static bool begins_step(const struct watched_node *n, const struct flow_at *at, const json_t *state)
 {
     if (at->thread != n->at.thread)
@@ -162,7 +168,7 @@ static bool begins_step(const struct watched_node *n, const struct flow_at *at, 
         return true;
 
     for (enum state_key key = STATE_TERM; key <= STATE_ROLE; key++) {
-        if (n->has_changed[key] && is_changed(n, state, key))
+        if (n->has_changed[key] && is_changed(n, state, key) && !(key == STATE_VOTE && has_own_vote(n->state)))
             return true;
     }
     return false;

@@ -188,6 +188,10 @@ static void joined_writes(void **state)
     steps_check(LINES(START "'role':{'r':'leader'},'first':1,'log':[]", "1.0 1 wait", "1.0 2 'log':[" A "]",
                       "1.0 99 'log':[" A "," B "]", "1.0 99 'role':{'r':'follower'}"),
                 "[1@1 term=1][1@3 term=1 1=a][1@4 term=1 1=a 2=b][1@5 term=1 1=a 2=b]");
+    /* The candidate's first vote for itself is still in the old term. */
+    steps_check(LINES(START "'vote':{'v':2}", "1.0 1 wait", "1.0 2 'vote':{'v':1}", "1.0 2 'vote':{'v':null}",
+                      "1.0 2 'term':{'t':2}", "1.0 2 'vote':{'v':1}"),
+                "[1@1 term=1 vote=2][1@5 term=2 vote=null][1@6 term=2 vote=1]");
     /* Two votes stay apart, even without a send. */
     steps_check(LINES(START "'vote':{'v':null}", "1.0 1 wait", "1.0 2 'vote':{'v':2}", "1.0 3 'vote':{'v':3}"),
                 "[1@1 term=1 vote=null][1@3 term=1 vote=2][1@4 term=1 vote=3]");
