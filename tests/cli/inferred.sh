@@ -16,8 +16,7 @@ holds '.logs.seen == [] and (.logs.inferred | sort) == ["n1", "n2", "n3"]'
 holds 'all(.diagnostic.commands[]; .command | contains("shrink") | not)'
 "$drd" explain run.drd >out || true
 has "^DRD saw no node's log"
-has '^next: .*docs/own-raft.md'
-has '^ *DRD state id=2 .* log=1:a 2:b$'
+says 'next: make a new run with --watch-state.*docs/own-raft.md'
 has 'follower .* ~[0-9]* (term'
 lacks 'leader .* ~[0-9]* (term'
 has 'Compared: leaders, votes and logs (inferred)'

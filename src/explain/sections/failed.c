@@ -17,6 +17,7 @@
 #define LAST_LINES 8 /* of a node that exited; half as many for its further kinds of exits */
 #define ROW_TEXT 1100
 #define REASON_LONGEST 550
+#define STAMP_LAG_NS 2000000 /* the shim's STAMP_INTERVAL */
 
 static void describe_end(const struct failure_ending *end, uint64_t duration, char *out, size_t size)
 {
@@ -131,6 +132,24 @@ static const struct store_process *quoted_process(const struct account *a, const
     return end->group && ended && ended->is_supervised ? end->group->last->process : end->process;
 }
 
+static bool is_descendant(const struct conclusion_run *run, const struct store_process *p, uint32_t ancestor)
+{
+    while (p && p->parent != ancestor && p->parent < p->number)
+        p = store_process_find(run->process, run->processes, p->parent);
+    return p && p->parent == ancestor;
+}
+
+/* Time stamps lag, so a child for which the process has waited may seem to end after it. */
+static uint64_t end_with_children(const struct conclusion_run *run, const struct store_process *p)
+{
+    uint64_t end = p->end;
+    for (const struct store_process *child = run->process; child < run->process + run->processes; child++) {
+        if (child->end > end && child->end <= p->end + STAMP_LAG_NS && is_descendant(run, child, p->number))
+            end = child->end;
+    }
+    return end;
+}
+
 static void ending_say(struct doc *d, const struct account *a, const struct conclusion_run *run,
                        const struct account_ending *end)
 {
@@ -138,7 +157,8 @@ static void ending_say(struct doc *d, const struct account *a, const struct conc
     const struct last_line *last = NULL;
     const bool is_read_to_end = end->group || p->end <= a->incidents->end;
     const size_t most = end->group && end->group != a->exits->item ? LAST_LINES / 2 : LAST_LINES;
-    const size_t lines = is_read_to_end ? incidents_last_lines(a->incidents, p, p->end, most, &last) : 0;
+    const uint64_t until = end_with_children(run, p);
+    const size_t lines = is_read_to_end ? incidents_last_lines(a->incidents, p, until, most, &last) : 0;
 
     char reason[REASON_LONGEST] = "";
     const bool has_site_message = end->site && *end->site->message;
