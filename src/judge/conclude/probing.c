@@ -444,7 +444,7 @@ static void lines_note(struct verdict *v, struct store *s)
                  "the program counts its %s%s%s from 0; each is 1 higher here", lines.counts_from_zero ? "indexes" : "",
                  lines.counts_from_zero && lines.has_term_zero ? " and " : "", lines.has_term_zero ? "terms" : "");
 
-    if (lines.is_guessed && lines.has_facts)
+    if (lines.is_guessed && sources_use_lines(s))
         watched_guess_note(v, s);
     const bool has_missed_nodes =
         v->record.is_watched && !lines.has_facts && !warning && checked_has_watchable_process(v);

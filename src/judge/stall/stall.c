@@ -688,6 +688,11 @@ static bool is_stuck_at_end(const struct search *s, const struct stall_period *p
     if (p->kind == STALL_UNSTABLE && has_test && c->verdict.finding) /* Tests provoke violations by changing leaders. */
         return false;
 
+    /* A hook shows that leaders were lost, but not the partitions that a script has made for that. */
+    const bool is_only_watched = c->verdict.record.is_watched && !c->model->messages;
+    if (p->kind == STALL_UNSTABLE && is_only_watched && !conclusion_is_red(c))
+        return false;
+
     /* A test with probed nodes may have cut a network of its own, which DRD does not see. */
     const char *protocol = c->model->cluster[p->cluster].protocol;
     const bool is_probed = protocol && text_is(protocol, PROBED_PROTOCOL);

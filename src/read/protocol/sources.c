@@ -138,6 +138,11 @@ bool sources_use_probes(struct store *s)
     return available(s).has_probes;
 }
 
+bool sources_use_lines(struct store *s)
+{
+    return chosen(s).has_lines;
+}
+
 bool sources_lack_state(struct store *s)
 {
     const struct choice c = chosen(s);

@@ -25,6 +25,7 @@ bool sources_drop_probes(struct store *s);
 /* The same if they would replace the wire, and not join it. */
 bool sources_drop_unjoined_probes(struct store *s);
 bool sources_use_probes(struct store *s);
+bool sources_use_lines(struct store *s);
 /* Whether the run has messages that were read by their field names, and no state. */
 bool sources_lack_state(struct store *s);
 /* What the generic reader, the printed lines and the join left unchecked, one line each; to be freed. */
