@@ -1,4 +1,4 @@
-"""An enum, a dataclass, slots, and a wrapper whose list has an unusual name. The program counts from 0."""
+"""A dataclass and slots, and an enum and a list in fields with unusual names. The program counts from 0."""
 
 import enum
 from dataclasses import dataclass, field
@@ -46,21 +46,21 @@ class Node:
         self.me = me
         self.peers = [Peer("x")]
         self.durable = Durable()
-        self.role = Role.FOLLOWER
+        self.kind = Role.FOLLOWER
         self.commit_index = -1
 
     def campaign(self):
         self.durable.current_term += 1
         self.durable.voted_for = self.me
-        self.role = Role.CANDIDATE
+        self.kind = Role.CANDIDATE
 
     def lead(self):
-        self.role = Role.LEADER
+        self.kind = Role.LEADER
 
     def follow(self, term, vote):
         durable = self.durable
         durable.current_term, durable.voted_for = term, Peer(vote)
-        self.role = Role.FOLLOWER
+        self.kind = Role.FOLLOWER
 
     def add(self, index, term, command):
         self.durable.log.push(Entry(term, command))

@@ -124,6 +124,8 @@ class Survey:
             kind = "id" if name in names.own_votes else names.kind_of(name)
             if is_in_log and not kind:
                 kind = "log"  # The list in a wrapper may have any name.
+            if not kind and layout_of(value).is_enum and role_of(value):
+                kind = "role"  # So may a field whose value names a role.
             if kind:
                 candidates.append((kind, Found([*path, name], holder.value, value)))
             if is_helper(value) and not (kind == "id" and id_of(value) is not None):
