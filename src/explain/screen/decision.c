@@ -81,6 +81,8 @@ void decision_describe(struct diagnostic *d, const struct verdict *v)
     else if (verdict_site_words(v))
         diagnostic_place(d, place, v->excerpt, "the %s that shows it; the bug may be %s%s", verdict_site_words(v),
                          *callers ? "in a caller: " : "elsewhere", callers);
+    else if (decision_place_words(v->place) && v->has_reported_stack && !caller && *callers)
+        diagnostic_place(d, place, v->excerpt, "%s; called by %s", decision_place_words(v->place), callers);
     else if (decision_place_words(v->place))
         diagnostic_place(d, place, v->excerpt, "%s", decision_place_words(v->place));
     else if (!v->cause.rule_break)

@@ -292,8 +292,9 @@ bool decision_source(struct verdict *v, struct store *s, struct why *w)
 const struct replay_frame *decision_caller(const struct verdict *v)
 {
     const size_t next = verdict_frame_first(v) + 1;
-    const bool is_write = decision_is_probed(v) || (v->has_reported_stack && !v->is_print_stack);
-    if (!is_write || v->detail.is_native || v->place == PLACE_NEAR_DECISION || next >= v->frames)
+    const bool is_watched = v->has_reported_stack && !v->is_print_stack; /* Its place may be in a setter. */
+    const bool is_probed = decision_is_probed(v) && v->place != PLACE_NEAR_DECISION;
+    if (!(is_watched || is_probed) || v->detail.is_native || next >= v->frames)
         return NULL;
     const struct replay_frame *f = &v->frame[next];
     const enum code_owner owner = program_owner(NULL, f->file, f->function);

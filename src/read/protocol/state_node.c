@@ -419,6 +419,9 @@ static void life_begin(struct comparison *c)
     } else if (old && line->is_watched) {
         if (!c->generation)
             watched_withdraw(c->all, old, line);
+        /* The first step may already have raised the term, and still have the vote that the node has loaded. */
+        if (!c->generation && old->term < line->term)
+            memcpy(l->vote_field, old->vote_field, sizeof l->vote_field);
     } else if (old && old->term >= line->term && !map_get(&c->all->survey->shared, old->process)) {
         unsent_withdraw(c->all, old);
     }

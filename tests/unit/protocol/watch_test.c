@@ -113,6 +113,8 @@ static void guess_check(const char *const *text, const char *const *wanted, cons
     watch_guess_destroy(g);
 }
 
+/* The rows are put together from several literals. NOLINTBEGIN(bugprone-suspicious-missing-comma) */
+
 static void ids_and_votes(void **state)
 {
     (void)state;
@@ -230,6 +232,8 @@ static void unseen_writes(void **state)
     steps_check(LINES(START "'first':1,'log':[]", "1.0 1 wait", "1.0 2 'wrote':['commit'],'log':[" A "]"),
                 "[1@1 term=1][1@3 term=1 1=a late]");
 }
+
+/* NOLINTEND(bugprone-suspicious-missing-comma) */
 
 int main(void)
 {
