@@ -182,6 +182,22 @@ expect 2 "$drd" explain moods.drd
 has '^CHECKED *3 nodes'
 lacks 'No leader'
 
+# The hook cannot read this log, and must not hide what the nodes print.
+cat >prints.py <<'END'
+import sys, time
+
+class Node:
+    def __init__(self, id):
+        self.id, self.term, self.voted_for, self.role, self.commit_index = id, id, None, "follower", 1
+        print(f"DRD state id={id} term={id} commit=1 log={id}:x{id}", flush=True)
+
+node = Node(int(sys.argv[1]))
+time.sleep(1)
+END
+expect 0 "$drd" simulate --watch-state -o prints.drd -- sh -c '/usr/bin/python3 prints.py 1 & /usr/bin/python3 prints.py 2; wait'
+expect 1 "$drd" explain prints.drd
+says 'State Machine Safety violated at index 1'
+
 # shrink, verify and a saved case watch their runs without the option.
 expect 0 "$drd" shrink -o small.drd bad.drd
 expect 1 "$drd" explain small.drd

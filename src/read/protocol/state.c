@@ -280,6 +280,8 @@ static bool lines_survey(struct pass *p, struct store *s)
 {
     const bool is_read = lines_read(p, s);
     p->knows_tails = true;
+    if (p->survey.has_entries && !watch_guess_reads_log(p->watch.guess)) /* The printed lines show more. */
+        p->watch.has_nodes = false;
     if (!is_read || !(p->tails.names.count + p->tails.affixed.count + p->watch.has_nodes))
         return is_read;
     state_survey_fini(&p->survey);

@@ -47,6 +47,7 @@ void state_survey_see(struct state_survey *s, uint32_t process, const struct sta
     s->leads_term_zero |= may_lead && !term && line->entries && !line->entry[line->entries - 1].term;
     s->has_placeholder |= line->entries && !line->entry[0].term;
     s->has_late_line |= !line->is_watched || line->is_late;
+    s->has_entries |= line->entries > 0;
     numbers_see(s, line);
     generations_see(&s->generations, process, line);
 }

@@ -15,6 +15,7 @@ struct state_survey {
     struct map shared;    /* the processes that print several ids */
     struct generations generations;
     bool is_buffered;
+    bool has_entries;
     bool has_late_line; /* Every printed line may be late. */
     bool lists_self;    /* A node is among its own members, so that list is not just its peers. */
 

@@ -431,6 +431,11 @@ static bool is_compared(const struct watch_guess *g, const struct candidate *par
     return g->is_given || part->unequal <= part->equal;
 }
 
+bool watch_guess_reads_log(const struct watch_guess *g)
+{
+    return (g->copies.count || g->parts.count) && !g->has_lost_log;
+}
+
 bool watch_guess_reads_commands(const struct watch_guess *g)
 {
     for (size_t i = 0; i < g->parts.count; i++) {

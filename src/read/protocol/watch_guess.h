@@ -21,6 +21,7 @@ bool watch_guess_finish(struct watch_guess *g);
  * holds the id, `name` stands in. */
 json_t *watch_guess_apply(const struct watch_guess *g, uint32_t process, const json_t *line, const char *name);
 bool watch_guess_has_idle_log(const struct watch_guess *g); /* The guessed list is not the log. */
+bool watch_guess_reads_log(const struct watch_guess *g);    /* It has seen an entry, and kept the log. */
 bool watch_guess_reads_commands(const struct watch_guess *g);
 /* The choice as a probe file; to be freed. */
 char *watch_guess_file(const struct watch_guess *g);
