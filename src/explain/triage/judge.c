@@ -16,6 +16,7 @@
 #include "promise/promise.h"
 #include "proof/proof.h"
 #include "simulate/simulate.h"
+#include "store/commit.h"
 #include "store/store.h"
 #include "triage/before.h"
 #include "triage/known.h"
@@ -95,14 +96,13 @@ static void unreadable(struct triage_result *out, const char *path, struct drd_e
 
 static void read_facts(struct judged *j)
 {
-    static const char *const commits[] = {"CI_COMMIT_SHA", "GITHUB_SHA", "GIT_COMMIT", NULL};
     struct triage_result *out = j->out;
     store_fact(j->store, "command", out->command, sizeof out->command);
     store_fact(j->store, "started", out->started, sizeof out->started);
     out->is_overcharged = store_fact(j->store, SIMULATE_CHARGED_FACT, NULL, 0);
     for (size_t i = 0; i < j->count; i++)
         out->events += j->process[i].events;
-    ends_environment(j->store, commits, out->commit, sizeof out->commit);
+    commit_of_run(j->store, out->commit);
 }
 
 static void rule_tell(struct judged *j)

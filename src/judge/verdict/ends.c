@@ -223,36 +223,3 @@ void ends_words(struct store *s, const struct store_process *p, char *out, size_
     }
     stream_close(st);
 }
-
-/* --- environment --- */
-
-static bool variable(struct unpack env, const char *name, char *out, size_t size)
-{
-    const uint8_t *p = env.data, *end = p + env.length;
-    struct unpack u;
-    size_t length = strlen(name);
-    if (!p || !(p = unpack_next(p, end, &u)))
-        return false;
-    for (uint32_t left = u.count; left && (p = unpack_next(p, end, &u)); left--) {
-        if (u.type == UNPACK_STR && u.length > length && u.data[length] == '=' && !memcmp(u.data, name, length)) {
-            snprintf(out, size, "%.*s", (int)(u.length - length - 1), (const char *)u.data + length + 1);
-            return *out != '\0';
-        }
-    }
-    return false;
-}
-
-void ends_environment(struct store *s, const char *const *names, char *out, size_t size)
-{
-    struct trace_event event;
-    struct unpack env;
-    *out = '\0';
-    struct stream *st = stream_open(s, 1, NULL);
-    if (st && stream_next(st, &event, NULL) == 1 && event.code == TRACE_START &&
-        trace_map_find(event.field_bytes[0], "env", &env) && env.type == UNPACK_ARRAY) {
-        for (; *names; names++)
-            if (variable(env, *names, out, size))
-                break;
-    }
-    stream_close(st);
-}

@@ -35,7 +35,4 @@ void ends_status(int status, char *out, size_t size);
  * made from it, so it must not begin to read copies of these descriptors. */
 void ends_words(struct store *s, const struct store_process *p, char *out, size_t size);
 
-/* The value of the first of these variables that the environment of the recorded command had; "" if it had none. */
-void ends_environment(struct store *s, const char *const *names, char *out, size_t size);
-
 #endif

@@ -805,7 +805,8 @@ static bool protections_begin(struct recorder *r, struct drd_error *e)
 
     const struct mask_sources sources = {o->environment ? o->environment : environ, o->masked, o->maskeds, parent};
     const bool ok = (o->keeps_secrets || mask_begin(r->store, &sources, e)) && origin_inherit(r->store, parent, e) &&
-                    watch_setting_save(r->store, o->environment ? o->environment : environ, parent, e);
+                    watch_setting_save(r->store, o->environment ? o->environment : environ, parent, e) &&
+                    commit_note(r->store, parent, e);
     store_close(parent);
     return ok;
 }
@@ -1019,6 +1020,8 @@ static bool close_run(struct recorder *r, struct recorder_result *result, struct
     snprintf(text, sizeof text, "%d", result->exit_code);
     if (!finish_run(&r->lanes, lane_alive, "it was still running when the recorded command ended", &result->summary, e) ||
         !store_fact_set(r->store, "exit_status", text, e))
+        return false;
+    if (r->options->parent && !commit_settle(r->store, r->options->parent, r->options->files, e))
         return false;
     carry(r);
     if (!store_commit(r->store, e))

@@ -8,6 +8,7 @@
 #include "record/finish.h"
 #include "record/procfile.h"
 #include "record/schedule.h"
+#include "store/commit.h"
 
 /* A world in the place of this machine (drd simulate): who answers the programs' system calls. */
 struct recorder_notes {
@@ -53,6 +54,7 @@ struct recorder_options {
     const char *const *masked; /* names of more variables to mask (store/mask.h) */
     size_t maskeds;
     const char *parent;        /* NULL, or the run that this one is made from: it passes on its secrets and origin */
+    enum commit_files files;   /* matters only with a parent */
     struct schedule_options holds; /* kind SCHEDULE_NONE: no thread is held */
     bool keeps_secrets;        /* mask nothing */
     void (*warn)(const char *text); /* one line on what the user should know */

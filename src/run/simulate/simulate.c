@@ -267,6 +267,8 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
         snprintf(first, sizeof first, "%s" SIMULATE_FIRST "%s", simulate->overlay, text_base_name(*options->command));
     options->program = access(first, F_OK) ? NULL : first;
     options->world = &world;
+    if (simulate->follow || simulate->overlay)
+        options->files = simulate->follow ? COMMIT_FILES_RESUMED : COMMIT_FILES_REPLACED;
     plan_holds_init(&options->holds, simulate->follow ? NULL : simulate->plan);
     /* The workload's lines have moved since version 1. An installed workload had none, so its runs can be repeated. */
     if (plan_version(simulate->plan) < SIMULATOR_INDEPENDENT)

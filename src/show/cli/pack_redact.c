@@ -14,6 +14,7 @@
 #include "protocol/state.h"
 #include "replay/frames.h"
 #include "stall/link.h"
+#include "store/commit.h"
 #include "store/hosts.h"
 #include "store/live.h"
 #include "store/missing.h"
@@ -46,7 +47,7 @@ static bool copy_facts(struct store *run, struct store *out, const struct redact
     struct missing_list missing;
     bool ok = missing_read(run, &missing, e) && missing_write(out, &missing, e);
     missing_fini(&missing);
-    return ok && hosts_copy(run, out, e);
+    return ok && hosts_copy(run, out, e) && commit_copy(run, out, e);
 }
 
 static bool attach(struct store *out, const char *copy, struct drd_error *e)

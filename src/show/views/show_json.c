@@ -1,5 +1,6 @@
 #include <stdio.h>
 
+#include "store/commit.h"
 #include "store/missing.h"
 #include "util/json.h"
 #include "views/host_table.h"
@@ -59,6 +60,9 @@ bool show_json(struct cmd_context *c, struct run_view *v, const struct census *c
     jw_put_string(&j, "file", v->path);
     for (size_t i = 0; i < sizeof facts / sizeof *facts; i++)
         json_fact(&j, v, facts[i]);
+    char commit[COMMIT_SIZE];
+    jw_put_string(&j, "commit", commit_of_run(v->store, commit) ? commit : NULL);
+    jw_put_bool(&j, "commit_is_head", commit_is_head(v->store));
     jw_put_uint(&j, "duration_ns", v->end - v->begin);
     jw_put_uint(&j, "bytes", show_file_size(v->path));
     jw_put_uint(&j, "events", census->events);

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "doc/fold.h"
+#include "store/commit.h"
 #include "store/hosts.h"
 #include "store/missing.h"
 #include "util/term.h"
@@ -44,6 +45,9 @@ static void print_head(struct run_view *v, const struct census *census, bool col
     if (*command)
         printf("%-11s%s\n", "command", command);
     free(command);
+    char commit[COMMIT_SIZE];
+    if (commit_of_run(v->store, commit))
+        printf("%-11s%s%s\n", "commit", commit, commit_is_head(v->store) ? " (HEAD; may have had edits)" : "");
     print_fact(v, "recorded", "started");
     print_fact(v, "host", "host");
     print_fact(v, "kernel", "kernel");

@@ -1,0 +1,73 @@
+/* Source: gitrepository-layout(5). */
+#include "util/git.h"
+
+#include <limits.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "util/text.h"
+
+/* `name` may be absolute. `out` may be `directory`. */
+static bool path_join(const char *directory, const char *name, char out[PATH_MAX])
+{
+    char path[PATH_MAX];
+    const bool fits = snprintf(path, sizeof path, "%s/%s", *name == '/' ? "" : directory, name) < PATH_MAX;
+    text_copy(path, out, PATH_MAX);
+    return fits;
+}
+
+/* Reads the first line of a file that has this ending. `out` may be `name`. */
+static bool line_read(const char *directory, const char *name, const char *ending, char out[PATH_MAX])
+{
+    char path[PATH_MAX];
+    struct stat status;
+    const bool is_file = path_join(directory, name, path) && !stat(path, &status) && S_ISREG(status.st_mode);
+    FILE *in = is_file ? fopen(path, "re") : NULL;
+    bool is_found = false;
+    while (in && !is_found && fgets(out, PATH_MAX, in)) {
+        out[strcspn(out, "\r\n")] = '\0';
+        is_found = text_ends(out, ending);
+    }
+    if (in)
+        fclose(in);
+    return is_found;
+}
+
+/* In a linked worktree and in a submodule, .git is a file that names the directory. */
+static bool repository_find(char out[PATH_MAX])
+{
+    char at[PATH_MAX];
+    char line[PATH_MAX];
+    if (!getcwd(at, sizeof at))
+        return false;
+    while (!path_join(at, ".git", out) || access(out, F_OK)) {
+        char *slash = strrchr(at, '/');
+        if (!slash)
+            return false;
+        *slash = '\0';
+    }
+    const bool is_link = line_read(at, ".git", "", line) && text_starts(line, "gitdir: ");
+    return !is_link || path_join(at, line + strlen("gitdir: "), out);
+}
+
+bool git_head(char *out, size_t size)
+{
+    char repository[PATH_MAX];
+    char line[PATH_MAX];
+    char word[PATH_MAX];
+    *out = '\0';
+    if (!repository_find(repository) || !line_read(repository, "HEAD", "", line))
+        return false;
+
+    if (text_starts(line, "ref: ")) {
+        if (line_read(repository, "commondir", "", word) && !path_join(repository, word, repository))
+            return false;
+        text_copy(line + strlen("ref:"), word, sizeof word); /* In packed-refs, a blank precedes the branch too. */
+        if (!line_read(repository, word + 1, "", line) && !line_read(repository, "packed-refs", word, line))
+            return false;
+    }
+    const size_t digits = strspn(line, "0123456789abcdef");
+    if (digits == 40 || digits == 64)
+        snprintf(out, size, "%.*s", (int)digits, line);
+    return *out;
+}
