@@ -54,7 +54,7 @@ struct simulate_options {
     bool names_servers; /* even without a model: servers.h */
     uint64_t patience;         /* ns of processor time that a thread may take without a system call, 0: ten seconds */
     uint64_t recovery;         /* seconds in which the cluster must commit again after its faults; 0: not checked */
-    const char *overlay;       /* absolute; a regular file OVERLAY/PATH takes the place of PATH, and a FIFO hides it. NULL: none */
+    const char *overlay;       /* absolute; a file or a link OVERLAY/PATH takes the place of PATH, and a FIFO hides it. NULL: none */
     uint64_t newest_file;      /* ns since 1970; real files that were made later do not exist. 0: all do */
     const char *visit_log;     /* as in struct schedule_options. The plan must have a step such as `loops timed`. */
     struct host_trial *host_trial; /* NULL, or it is filled, and the run ends as soon as its workload is ready */

@@ -165,14 +165,17 @@ static bool is_too_new(const struct machine *m, const char *path)
     return !may_be_copy(path, S_ISDIR(st.stx_mode));
 }
 
-/* Whether the overlay has something that takes the place of this path. A directory only adds its names to a real one. */
+/* Whether the overlay has something that takes the place of this path. A directory only adds its names to a real one
+ * that can be entered. A link to a directory stays a link. */
 static bool is_replaced(const struct machine *m, const char *path, char replacement[PATH_MAX], struct stat *st)
 {
     struct stat real;
     if (!m->options.overlay || snprintf(replacement, PATH_MAX, "%s%s", m->options.overlay, path) >= PATH_MAX ||
         stat(replacement, st))
         return false;
-    return !S_ISDIR(st->st_mode) || stat(path, &real) || !S_ISDIR(real.st_mode);
+    if (!S_ISDIR(st->st_mode) || lstat(replacement, st) || S_ISLNK(st->st_mode))
+        return true;
+    return stat(path, &real) || !S_ISDIR(real.st_mode) || access(path, X_OK);
 }
 
 static struct inode *host_inode(struct machine *m, const char *path)

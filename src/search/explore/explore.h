@@ -55,6 +55,7 @@ struct explore_setting {
     const char *directory;   /* where the command runs, NULL: here */
     const char *follow;      /* recording that the runs go on from, in place of a command; NULL: none */
     const char *environment; /* run whose command had the environment that this one gets, NULL: the caller's own */
+    char *const *variables;  /* NAME=value, for the command alone; may be NULL */
     const struct known *known; /* In a run with several failed tests, a new failure counts first. May be NULL. */
     struct triage_question question; /* all zeros: there is none */
     const char *overlay;     /* as simulate_options.overlay */

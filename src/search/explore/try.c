@@ -107,6 +107,19 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
         word[n++] = "--plan";
         word[n++] = plan;
     }
+    if (s->is_confined && !s->environment) { /* simulator_confine sets a TMPDIR that the simulation does not show. */
+        static char own[PATH_MAX + sizeof "TMPDIR="];
+        const char *directory = getenv("TMPDIR");
+        snprintf(own, sizeof own, "TMPDIR%s%s", directory ? "=" : "", directory ? directory : "");
+        word[n++] = "--variable";
+        word[n++] = own;
+    }
+    for (char *const *variable = s->variables; variable && *variable; variable++) {
+        if (n + 4 >= WORDS_MOST)
+            return false;
+        word[n++] = "--variable";
+        word[n++] = *variable;
+    }
     word[n++] = "--";
     for (size_t i = 0; command && command[i]; i++, n++) {
         if (n + 1 == WORDS_MOST)
@@ -161,8 +174,12 @@ static void become(const struct explore_setting *s, const char *const *word, con
     char self[PATH_MAX] = "";
     int nothing = open("/dev/null", O_RDWR), said = open(errors, O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
     prctl(PR_SET_PDEATHSIG, SIGTERM);
-    if (nothing < 0 || said < 0 || (s->directory && chdir(s->directory)))
+    if (nothing < 0 || said < 0)
         _exit(DRD_EXIT_CANNOT);
+    if (s->directory && chdir(s->directory)) {
+        dprintf(said, "drd: cannot enter the run's directory %s: %s\n", s->directory, strerror(errno));
+        _exit(DRD_EXIT_CANNOT);
+    }
     dup2(nothing, STDIN_FILENO);
     dup2(nothing, STDOUT_FILENO);
     dup2(said, STDERR_FILENO);

@@ -48,7 +48,7 @@ static bool command_names(char *const *command, const char *test)
 }
 
 /* The program of a run may be the product of a test runner, which has to build it again. */
-static void command_fill(struct verify_case *c, const struct shrink_origin *o)
+static void command_fill(struct verify_case *c, const struct shrink_origin *o, const struct relocation *relocation)
 {
     struct typed_command typed = {0};
     struct store *run = store_open(o->path, STORE_READ, NULL);
@@ -65,6 +65,8 @@ static void command_fill(struct verify_case *c, const struct shrink_origin *o)
     }
     if (!*c->select && !runner_compiles(o->command) && command_names(o->command, c->test))
         text_copy(c->test, c->select, sizeof c->select);
+    relocation_directory(relocation, c->directory);
+    relocation_command(relocation, o->path, c->command.word);
     if (access(c->directory, X_OK))
         *c->directory = 0;
     typed_fini(&typed);
@@ -91,12 +93,13 @@ bool verify_baseline(struct verify_result *r, const char *run, const struct veri
 
     failure_fill(&b->build.subject, origin);
     failure_fill(&r->subject, origin);
-    command_fill(&r->subject, origin);
+    command_fill(&r->subject, origin, &b->build.relocation);
+    r->has_moved = *b->build.relocation.from;
     r->is_foreign = origin->is_foreign;
     r->site = verify_site_of(&origin->result);
 
     /* On another machine, nearly all variables are different. */
-    char **environment = r->is_foreign ? NULL : environment_of(run, &(struct drd_error){0});
+    char **environment = old_build_has_moved(&b->build) ? NULL : environment_of(run, &(struct drd_error){0});
     words_add_all(&r->environment, environment);
     words_free(environment);
     return true;
@@ -110,7 +113,7 @@ void baseline_keep(const struct baseline *b)
 /* A run from elsewhere could claim any count. */
 bool baseline_restore(struct baseline *b, struct verify_result *r, struct drd_error *e)
 {
-    if (!old_build_restore(&b->build, e))
+    if (!old_build_restore(&b->build, e) || (old_build_has_moved(&b->build) && !old_build_try(&b->build, e)))
         return false;
     programs_anchor_line(&b->build.programs, r->site.place, &r->site_anchor);
     if (!b->build.origin.is_foreign)
@@ -119,6 +122,18 @@ bool baseline_restore(struct baseline *b, struct verify_result *r, struct drd_er
     if (*b->count.base.failure.fingerprint)
         raft_reach_lower(&b->build.subject.need, &b->count.base.need);
     return true;
+}
+
+void baseline_needs_list(const struct baseline *b, struct words *variables, struct words *names)
+{
+    const struct old_build *old = &b->build;
+    if (!old_build_has_moved(old))
+        return;
+    relocation_variables(&old->relocation, old->origin.path, variables);
+    for (size_t i = 0; i < old->programs.count; i++)
+        words_add(names, text_base_name(old->programs.file[i].path));
+    for (char **word = old->command.word; *word; word++)
+        words_add(names, text_base_name(*word));
 }
 
 static bool has_failed_again(const struct baseline *b)

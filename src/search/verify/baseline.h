@@ -11,6 +11,9 @@
  * the others. The second sets `r->site_anchor`. */
 void baseline_keep(const struct baseline *b);
 bool baseline_restore(struct baseline *b, struct verify_result *r, struct drd_error *e);
+/* For a run from another machine or folder: the variables that the new build gets from it, and the base names of the
+ * programs and scripts that its test needed. */
+void baseline_needs_list(const struct baseline *b, struct words *variables, struct words *names);
 /* Stores the count in the run. */
 void baseline_destroy(struct baseline *b);
 /* Ends the pool of its runs. A process has one pool at a time. */

@@ -376,15 +376,29 @@ bool verify_check(struct verify_result *r, const struct verify_options *o, struc
     bool is_good = (!r->subject.watch || watch_enable(r->subject.watch, e)) && target_build(&k, e);
     if (is_good) {
         const struct shrink_origin *origin = r->baseline ? baseline_origin(r->baseline) : NULL;
-        k.reruns = (struct reruns){.subject = &k.subject, .origin = origin, .test = k.target.test, .options = o};
+        struct words variables = {0};
+        struct words names = {0};
+        if (r->baseline)
+            baseline_needs_list(r->baseline, &variables, &names);
+        /* A variable can choose code, as a command does. */
+        const bool has_foreign_variables = variables.count && origin->is_foreign;
+        k.reruns = (struct reruns){.subject = &k.subject,
+                                   .origin = origin,
+                                   .test = k.target.test,
+                                   .is_foreign = r->is_foreign,
+                                   .needed = names.word,
+                                   .options = o};
         k.reruns.setting = (struct explore_setting){.command = k.target.test->command.word,
                                                     .directory = k.target.test->directory,
                                                     .known = &k.others,
                                                     .recovery = r->subject.recovery,
-                                                    .is_confined = r->is_foreign};
+                                                    .variables = variables.word,
+                                                    .is_confined = r->is_foreign || has_foreign_variables};
         target_compare_environment(&r->environment);
         is_good = stages_run(&k, e);
         reruns_close(&k.reruns);
+        words_fini(&variables);
+        words_fini(&names);
     }
     target_close(&k.target);
     case_fini(&k.subject);

@@ -9,11 +9,15 @@
 #include "account/holds.h"
 #include "diagnose/delay_search.h"
 #include "diagnose/diagnose.h"
+#include "explore/recurrence.h"
 #include "explore/search_plan.h"
 #include "runner/runner.h"
 #include "simulate/plan_holds.h"
+#include "simulate/simulate.h"
 #include "util/alloc.h"
+#include "util/text.h"
 #include "util/units.h"
+#include "verify/check.h"
 
 #define BUSY_DELAY (100 * MILLISECOND) /* A busy machine delays a thread for so long. */
 #define PILOT_RUNS 6
@@ -27,6 +31,7 @@ bool old_build_open(struct old_build *b, const char *run, const struct verify_op
     b->copies = xasprintf("%s/old", o->scratch);
     if (!shrink_origin_read(&b->origin, run, e))
         return false;
+    relocation_find(&b->relocation, &b->origin);
 
     struct store *s = b->origin.is_recorded ? NULL : store_open(run, STORE_READ, NULL);
     const bool has_diagnosis = s && diagnosis_load(s, &b->diagnosis);
@@ -42,7 +47,12 @@ void old_build_keep(const struct old_build *b)
         programs_jars_copy(b->origin.path, b->origin.directory, b->copies);
 }
 
-/* A run from another machine may name a directory that is not here. */
+bool old_build_has_moved(const struct old_build *b)
+{
+    return b->origin.is_foreign || *b->relocation.from;
+}
+
+/* A checkout may lack the test's directory. */
 static struct explore_setting setting_of(const struct old_build *b)
 {
     const struct shrink_origin *o = &b->origin;
@@ -54,6 +64,18 @@ static struct explore_setting setting_of(const struct old_build *b)
                                     .is_confined = o->is_foreign};
 }
 
+/* The simulator copies a program in Go's build directory into the store, which a confined run must not change. */
+static void foreign_test_rename(struct old_build *b)
+{
+    char *name = xasprintf(SIMULATE_FIRST "%s", text_base_name(*b->command.word));
+    if (programs_link(b->copies, name, *b->command.word)) {
+        free(*b->command.word);
+        *b->command.word = xasprintf("%s%s", b->copies, name);
+        runner_go_parallel(&b->command);
+    }
+    free(name);
+}
+
 bool old_build_restore(struct old_build *b, struct drd_error *e)
 {
     struct shrink_origin *o = &b->origin;
@@ -63,14 +85,22 @@ bool old_build_restore(struct old_build *b, struct drd_error *e)
         b->programs.processes = 1;
     else
         words_add_all(&b->command, o->command);
-    programs_restore(&b->programs, b->command.word, o->directory, b->copies);
+    char directory[PATH_MAX];
+    text_copy(o->directory, directory, sizeof directory);
+    relocation_directory(&b->relocation, o->directory);
+    relocation_command(&b->relocation, o->path, b->command.word);
+    programs_restore(&b->programs, &b->relocation, b->command.word, o->directory, b->copies);
     b->has_old_programs = !access(b->copies, F_OK);
 
-    const struct old_files_request files = {o->path, test, o->directory, b->copies, &b->programs, o->is_foreign};
+    const struct old_files_request files = {o->path,      test,           directory,    b->copies,
+                                            &b->programs, &b->relocation, o->is_foreign};
     if (!old_files_restore(&b->files, &files, e))
         return false;
     if (!o->is_foreign) /* Otherwise each run would copy and pack a program that go test has built. */
         runner_go_adopt(&b->command, &(struct drd_error){0});
+    else if (test)
+        foreign_test_rename(b);
+    relocation_link(&b->relocation, b->copies);
     b->reruns = (struct reruns){
         .subject = &b->subject, .origin = o, .allows_unchecked = true, .options = b->options, .setting = setting_of(b)};
     return true;
@@ -381,15 +411,60 @@ bool conditions_short(struct old_build *b)
     return true;
 }
 
+static void repetition_begin(struct old_build *b)
+{
+    const struct shrink_origin *o = &b->origin;
+    plan_begin(b, o->is_recorded ? recording_plan(o) : plan_copy(&o->plan));
+    plan_widen(&b->subject, o->world);
+    lines_anchor(b);
+    b->reruns.stage = "running the old build";
+}
+
+struct trial {
+    const struct shrink_origin *origin;
+    bool has_run; /* A run has shown that the test works here. */
+    struct verify_example failure;
+};
+
+/* A broken rule needs a cluster that runs. A hang may get another name in the simulator. */
+static bool trial_see(void *context, const struct rerun *run, struct drd_error *e)
+{
+    struct trial *t = context;
+    const struct triage_result *old = &t->origin->result;
+    const struct triage_result *now = &run->outcome->result;
+    const bool is_alike = text_is(old->title, now->title) || (old->kind == TRIAGE_HANG && now->kind == TRIAGE_HANG);
+    (void)e;
+    t->has_run = !*run->failure.fingerprint || case_failure_is_of_raft(&run->failure) || is_alike ||
+                 recurrence_is(t->origin, now);
+    example_fill(&t->failure, &run->failure, now, run->path);
+    return true;
+}
+
+/* If the test lacks something of the job's machine, both builds fail. That is neither the old failure nor a new one. */
+bool old_build_try(struct old_build *b, struct drd_error *e)
+{
+    struct trial trial = {.origin = &b->origin};
+    struct tally t = {0};
+    bool is_good = true;
+    repetition_begin(b);
+    b->reruns.see = trial_see;
+    b->reruns.context = &trial;
+    for (unsigned i = 0; is_good && !trial.has_run && i < PILOT_RUNS; i++)
+        is_good = reruns_range(&b->reruns, i, i + 1, 0, RERUN_ALL, &t, e);
+    b->reruns.see = NULL;
+    reruns_close(&b->reruns);
+    if (!is_good || trial.has_run || t.unplaced)
+        return is_good;
+    return error_set(e, DRD_EXIT_CANNOT, "the old build does not run in %.200s as it did in the failed run: %s",
+                     b->origin.directory, t.runs ? trial.failure.shown : t.why);
+}
+
 /* A recording has no seed that is known to fail. */
 bool conditions_repeat(struct old_build *b, bool *is_repeated, struct drd_error *e)
 {
     const struct shrink_origin *o = &b->origin;
     struct tally t = {0};
-    plan_begin(b, o->is_recorded ? recording_plan(o) : plan_copy(&o->plan));
-    plan_widen(&b->subject, o->world);
-    lines_anchor(b);
-    b->reruns.stage = "running the old build";
+    repetition_begin(b);
     const bool is_good = reruns_range(&b->reruns, 0, o->is_recorded ? PILOT_RUNS : 1, 0, RERUN_UNTIL_SAME, &t, e);
     *is_repeated = t.same > 0;
     return is_good;

@@ -9,6 +9,7 @@
 struct old_build {
     const struct verify_options *options;
     struct shrink_origin origin;
+    struct relocation relocation;
     struct verify_case subject; /* with the lines of the old build, and without a command */
     struct programs programs;
     struct diagnosis diagnosis; /* all zeros if there is none */
@@ -27,6 +28,10 @@ bool old_build_open(struct old_build *b, const char *run, const struct verify_op
 void old_build_keep(const struct old_build *b);
 /* Makes it ready to run. Call this after the new build, which may replace its programs. */
 bool old_build_restore(struct old_build *b, struct drd_error *e);
+/* The run was made on another machine or in another folder. */
+bool old_build_has_moved(const struct old_build *b);
+/* Fails with the reason if the old build's runs neither pass nor fail as the run did. It replaces the plan. */
+bool old_build_try(struct old_build *b, struct drd_error *e);
 void old_build_close(struct old_build *b);
 
 /* These functions set the plan of the subject, with its seed and its anchors. The first three make no run, and return

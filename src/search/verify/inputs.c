@@ -31,8 +31,9 @@ struct reader {
     struct inputs *all;
     struct flow *flow;
     const struct trace_event *event;
-    bool is_wanted;     /* the event's process */
-    bool lacks_secrets; /* Some bytes may be placeholders. */
+    bool is_wanted;      /* the event's process */
+    struct map executed; /* the input of each process's latest execve */
+    bool lacks_secrets;  /* Some bytes may be placeholders. */
 };
 
 const struct input *inputs_find(const struct inputs *all, const char *path)
@@ -184,7 +185,8 @@ static void paths_see(struct reader *r, const struct call_info *info)
 {
     const struct trace_event *event = r->event;
     const bool is_change = changes_paths(event);
-    if (event->result < 0 && event->result != -ENOENT) /* `mkdir -p` tries to create each directory above its own. */
+    const bool is_denied = event->result == -EACCES && !is_change;
+    if (event->result < 0 && event->result != -ENOENT && !is_denied) /* `mkdir -p` tries each parent too. */
         return;
 
     for (int i = 0; i < (int)(sizeof info->argument / sizeof *info->argument); i++) {
@@ -194,14 +196,36 @@ static void paths_see(struct reader *r, const struct call_info *info)
             continue;
 
         struct input *file = input_make(r->all, path);
+        file->was_created |= is_change && event->result >= 0;
         if (is_change)
             file->is_output = true;
+        else if (is_denied)
+            file->was_denied = true;
         else if (event->result < 0)
             file->was_missed = true;
         else
             answer_see(file, event);
         free(path);
     }
+}
+
+/* An execve has a record of its own, and a second one if it fails. */
+static void exec_see(struct reader *r)
+{
+    const struct trace_event *event = r->event;
+    struct input *last = map_get(&r->executed, event->process);
+    if (event->code == TRACE_EXEC_FAILED && last)
+        last->failed_execs++;
+    if (event->code != TRACE_EXEC)
+        return;
+
+    char *path = flow_lookup_path(r->flow, event->process, AT_FDCWD, event->field_bytes[0]);
+    if (path) {
+        last = input_make(r->all, path);
+        last->execs++;
+        map_put(&r->executed, event->process, last);
+    }
+    free(path);
 }
 
 static struct input *input_of(struct reader *r, int argument, uint64_t *offset)
@@ -269,8 +293,11 @@ static bool events_read(struct inputs *all, struct store *s, uint32_t root, stru
             paths_see(&r, info);
         if (info && r.is_wanted && event.result >= 0)
             descriptor_see(&r);
+        if (r.is_wanted)
+            exec_see(&r);
         flow_event(r.flow, &event);
     }
+    map_fini(&r.executed);
     flow_destroy(r.flow);
     timeline_close(timeline);
     store_processes_free(process, processes);
@@ -315,6 +342,32 @@ bool inputs_is_output(const struct inputs *all, const char *path)
             return true;
     }
     return false;
+}
+
+bool inputs_has_output_below(const struct inputs *all, const char *directory)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (all->item[i]->is_output && text_is_below(all->item[i]->path, directory))
+            return true;
+    return false;
+}
+
+const char *inputs_missed_name(const struct inputs *all, char *const *name)
+{
+    for (; *name; name++) {
+        bool was_missed = false;
+        bool was_found = false;
+        for (size_t i = 0; i < all->count; i++) {
+            const struct input *file = all->item[i];
+            if (S_ISDIR(file->mode) || !text_is(text_base_name(file->path), *name))
+                continue;
+            was_missed |= file->was_missed || file->was_denied || file->failed_execs;
+            was_found |= file->was_found || file->is_output || file->execs > file->failed_execs;
+        }
+        if (was_missed && !was_found)
+            return *name;
+    }
+    return NULL;
 }
 
 bool inputs_bytes(const struct inputs *all, const struct input *file, uint64_t offset, void *out, size_t length)

@@ -9,11 +9,14 @@
 #include "util/map.h"
 
 struct input {
-    char *path;      /* absolute, with the symbolic links that the process used */
-    bool is_output;  /* The run wrote, created or removed it. */
-    bool was_found;  /* by any call, or in a listing */
-    bool was_missed; /* A call did not find it. */
-    bool is_listed;  /* The run read all names of this directory. */
+    char *path;       /* absolute, with the symbolic links that the process used */
+    bool is_output;   /* The run wrote, created or removed it. */
+    bool was_created; /* A call changed it with success, so its directory existed. */
+    bool was_found;   /* by any call, or in a listing */
+    bool was_missed;  /* A call did not find it. */
+    bool was_denied;  /* A call lacked the permission. */
+    bool is_listed;   /* The run read all names of this directory. */
+    unsigned execs, failed_execs;
 
     uint32_t mode; /* 0: the run did not ask for it, nor for `modified` */
     struct timespec modified;
@@ -39,6 +42,9 @@ void inputs_fini(struct inputs *all);
 const struct input *inputs_find(const struct inputs *all, const char *path); /* NULL: the run did not use it */
 /* Whether the run changed this path, or created or removed a directory above it. */
 bool inputs_is_output(const struct inputs *all, const char *path);
+bool inputs_has_output_below(const struct inputs *all, const char *directory);
+/* The first of the base names that the run looked for and found nowhere, or NULL. */
+const char *inputs_missed_name(const struct inputs *all, char *const *name);
 /* Copies bytes that the run read. False: it did not read them all. */
 bool inputs_bytes(const struct inputs *all, const struct input *file, uint64_t offset, void *out, size_t length);
 

@@ -31,7 +31,6 @@ struct restorer {
     const struct old_files_request *request;
     struct old_files *out;
     struct inputs inputs;
-    char here[PATH_MAX]; /* takes the place of a directory that is gone; else "" */
     struct map compiled; /* the times and sizes in the .pyc files that were read */
 };
 
@@ -72,13 +71,12 @@ static char *links_resolve(const char *path)
 static char *place_of(const struct restorer *r, const char *path)
 {
     const char *directory = r->request->directory;
-    const bool has_moved = *r->here && (text_is(path, directory) || text_is_below(path, directory));
     if (!pack_path_good(path) || inputs_is_output(&r->inputs, path))
         return NULL;
 
-    char *moved = has_moved ? xasprintf("%s%s", r->here, path + strlen(directory)) : xstrdup(path);
+    char *moved = relocation_text(r->request->relocation, path);
     char *place = links_resolve(moved);
-    const bool is_of_project = has_moved || text_is_below(path, directory);
+    const bool is_of_project = !text_is(moved, path) || text_is_below(path, directory);
     const bool is_left = !is_of_project && (is_of_machine(path) || is_of_machine(place));
     free(moved);
     if (!is_left && !inputs_is_output(&r->inputs, place))
@@ -99,7 +97,9 @@ static void name_add(const struct restorer *r, struct words *list, const char *p
 {
     const char *directory = r->request->directory;
     const char *name = text_is_below(path, directory) ? path + strlen(directory) + 1 : path;
-    if (!words_have(list->word, name))
+    const char *top = r->request->relocation->from;
+    const bool is_of_other_machine = *top && !text_is_below(path, top); /* such as the job's Python */
+    if (!words_have(list->word, name) && !(is_of_other_machine && list == &r->out->restored))
         words_add(list, name);
 }
 
@@ -330,11 +330,24 @@ static void unlisted_hide(const struct restorer *r, const struct input *director
 
 static void directory_restore(const struct restorer *r, const char *place)
 {
-    if (!access(place, F_OK))
+    if (!access(place, X_OK))
         return;
     char *copy = copy_path_make(r, place);
     mkdir(copy, 0700);
     free(copy);
+}
+
+/* No call needs to name the directory in which a run creates a file, such as the TMPDIR of another machine. */
+static void parent_restore(const struct restorer *r, const struct input *file)
+{
+    if (!file->was_created || !pack_path_good(file->path))
+        return;
+    char *parent = xstrndup(file->path, (size_t)(text_base_name(file->path) - 1 - file->path));
+    char *place = place_of(r, parent);
+    if (place)
+        directory_restore(r, place);
+    free(place);
+    free(parent);
 }
 
 /* ---- all files ---- */
@@ -345,6 +358,7 @@ static bool input_restore(struct restorer *r, struct input *file, struct drd_err
     const bool is_regular = file->mode ? S_ISREG(file->mode) : file->has_size || file->content.shape.size;
     char *place = is_directory || is_regular ? place_of(r, file->path) : NULL;
     bool is_good = true;
+    parent_restore(r, file);
     if (place && is_directory)
         directory_restore(r, place);
     else if (place)
@@ -369,12 +383,14 @@ static void additions_hide(struct restorer *r, const struct input *file)
 static void program_check(struct restorer *r, const struct program_file *program)
 {
     char *place = program->is_here ? NULL : place_of(r, program->path);
-    char *copy = xasprintf("%s%s", r->request->overlay, program->path);
+    char *moved = relocation_text(r->request->relocation, program->path);
+    char *copy = xasprintf("%s%s", r->request->overlay, moved);
     if (place && access(copy, F_OK))
         name_add(r, &r->out->lost, program->path);
-    else if (place && !text_is(place, program->path))
+    else if (place && !text_is(place, moved))
         programs_link(r->request->overlay, place, copy);
     free(copy);
+    free(moved);
     free(place);
 }
 
@@ -382,9 +398,6 @@ bool old_files_restore(struct old_files *out, const struct old_files_request *re
 {
     struct restorer r = {.request = request, .out = out};
     const struct inputs *all = &r.inputs;
-    if (*request->directory && access(request->directory, X_OK) && !getcwd(r.here, sizeof r.here))
-        *r.here = '\0';
-
     bool is_good = inputs_read(&r.inputs, request->run, request->root, e);
     for (size_t i = 0; is_good && i < request->programs->count; i++)
         program_check(&r, &request->programs->file[i]);

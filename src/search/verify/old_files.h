@@ -10,13 +10,15 @@
 
 #include "runner/words.h"
 #include "verify/programs.h"
+#include "verify/relocation.h"
 
 struct old_files_request {
     const char *run;
     uint32_t root;         /* as for inputs_read */
-    const char *directory; /* of the run. If it is gone, the current directory stands for it. */
+    const char *directory; /* as the run names it */
     const char *overlay;   /* It has the old programs and jars already. */
     const struct programs *programs;
+    const struct relocation *relocation;
     bool is_foreign;
 };
 

@@ -17,6 +17,7 @@
 #include "util/alloc.h"
 #include "util/file.h"
 #include "util/text.h"
+#include "verify/relocation.h"
 #include "waits/java_dump.h"
 
 #define FD_PATH 32
@@ -242,26 +243,31 @@ static void unchanged_jar_drop(const struct java_file *f, const char *directory,
     free(path);
 }
 
+/* The first program is started outside the simulator, which alone knows the overlay. */
+static void program_restore(int fd, const char *place, char **command, const char *directory, const char *copies)
+{
+    char *copy = xasprintf("%s%s", copies, place);
+    const bool is_first = text_is(*command, text_base_name(place)) || word_names(*command, directory, place);
+    if (file_copy(fd, copy) && is_first) {
+        free(*command);
+        *command = xstrdup(copy);
+    }
+    free(copy);
+}
+
 /* A run from another machine has another libc and shell. Those are not what the user changed, and the old libc may not
  * fit this machine's ld.so. */
-void programs_restore(const struct programs *p, char **command, const char *directory, const char *copies)
+void programs_restore(struct programs *p, const struct relocation *r, char **command, const char *directory,
+                      const char *copies)
 {
     for (size_t i = 0; i < p->classes.count; i++)
         unchanged_jar_drop(&p->classes.file[i], directory, copies);
-    for (const struct program_file *f = p->file; f < p->file + p->count; f++) {
-        if (f->is_here || f->fd < 0 || programs_is_of_system(f->path) || !pack_path_good(f->path))
-            continue;
-
-        char *copy = xasprintf("%s%s", copies, f->path);
-        const bool is_copied = file_copy(f->fd, copy);
-        for (char **word = command; is_copied && *word; word++) {
-            const bool is_in_path = word == command && !strcmp(*word, text_base_name(f->path));
-            if (!is_in_path && !word_names(*word, directory, f->path))
-                continue;
-            free(*word);
-            *word = xstrdup(copy);
-        }
-        free(copy);
+    for (struct program_file *f = p->file; f < p->file + p->count; f++) {
+        char *place = relocation_text(r, f->path);
+        f->is_here = f->is_here && text_is(place, f->path);
+        if (!f->is_here && f->fd >= 0 && !programs_is_of_system(place) && pack_path_good(place))
+            program_restore(f->fd, place, command, directory, copies);
+        free(place);
     }
 }
 

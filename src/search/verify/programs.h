@@ -6,6 +6,8 @@
 #include "verify/case.h"
 #include "verify/java_classes.h"
 
+struct relocation;
+
 struct programs {
     struct program_file {
         char *path;
@@ -28,9 +30,11 @@ uint32_t programs_failed_test(const char *run, struct words *command, char direc
  */
 void programs_jars_copy(const char *run, const char *directory, const char *copies);
 
-/* Copies each program or library that has been replaced to its own path below `copies`, for explore_setting.overlay.
- * A word of `command` that names such a program then names the copy. The copies of unchanged jars are deleted. */
-void programs_restore(const struct programs *p, char **command, const char *directory, const char *copies);
+/* Copies each program or library that has been replaced to its relocated path below `copies`, for
+ * explore_setting.overlay. If `command` starts such a program, it then starts the copy. The copies of unchanged jars
+ * are deleted. */
+void programs_restore(struct programs *p, const struct relocation *r, char **command, const char *directory,
+                      const char *copies);
 
 bool programs_is_of_system(const char *path); /* such as libc and the shell */
 

@@ -15,6 +15,7 @@
 #include "util/text.h"
 #include "util/units.h"
 #include "verdict/conclusion.h"
+#include "verify/inputs.h"
 
 #define HOPELESS 3 /* runs that cannot be judged, before any that can */
 
@@ -207,11 +208,27 @@ static const char *why_left_out(const struct reruns *r, const struct explore_out
     const bool is_assumed = o->result.completion == COMPLETION_ASSUMED && !o->result.exit_status && !o->is_ready;
     if (!r->test || !is_assumed)
         return NULL;
-    if (!r->setting.is_confined && runner_test_was_left_out(r->test, path, &(struct test_end){0}))
+    if (!r->is_foreign && runner_test_was_left_out(r->test, path, &(struct test_end){0}))
         return "the test was skipped or not found";
     if (r->origin && output_may_skip(path, r->origin->path, r->subject->test))
         return "more tests were skipped than in the failed run; give a command that selects only the failed test";
     return NULL;
+}
+
+/* A checkout that is not built, or a machine that lacks a tool, says nothing about the change. */
+static const char *why_not_started(const struct reruns *r, const struct explore_outcome *o, const char *path)
+{
+    static char why[300];
+    struct inputs inputs;
+    if (!r->needed || recurrence_is(r->origin, &o->result))
+        return NULL;
+    inputs_read(&inputs, path, 0, &(struct drd_error){0});
+    const char *name = inputs_missed_name(&inputs, r->needed);
+    inputs_fini(&inputs);
+    if (name)
+        snprintf(why, sizeof why, "the test did not find %.100s; build the checkout, or give its command after --",
+                 name);
+    return name ? why : NULL;
 }
 
 /* NULL: the run has passed or failed; or the change has broken a source of facts, which is no error of this command. */
@@ -221,7 +238,7 @@ static const char *why_unchecked(const struct reruns *r, const struct explore_ou
         return NULL;
     switch (explore_run_outcome(o)) {
     case RUN_PASSED: return why_left_out(r, o, path);
-    case RUN_FAILED: return NULL;
+    case RUN_FAILED: return why_not_started(r, o, path);
     default: return o->done && *o->result.note ? o->result.note : o->why;
     }
 }

@@ -31,6 +31,8 @@ struct reruns {
     bool allows_unchecked;              /* It is no error if no run can be judged. */
     bool ignores_end;                   /* The runs are whole, although the plan has an end. */
     const struct runner_test *test;     /* of the new build; NULL for the old one */
+    bool is_foreign;                    /* A run from elsewhere has chosen the command of that test. */
+    char *const *needed; /* base names; a run that fails without such a file is unchecked. May be NULL. */
     const struct verify_options *options;
     struct explore_setting setting;
     const char *stage; /* for the progress bar */

@@ -30,7 +30,7 @@
 static const char *output, *keep = "always", *plan_file, *model_file, *like, *start_directory;
 static const char *follow_run, *follow_event, *overlay, *visit_log, *again;
 static bool faults, no_rows, no_pack, no_mask, no_loader, ends_if_crawling, names_servers;
-static struct args_list masked;
+static struct args_list masked, variables;
 static int64_t seed, limit, patience, recovery, newest_file;
 
 static const struct args_option options[] = {
@@ -56,6 +56,7 @@ static const struct args_option hidden_options[] = {
     {ARGS_STRING, 0, "environment", "RUN", "give CMD the environment that it had in RUN", &like},
     {ARGS_STRING, 0, "directory", "DIR", "act as if typed in DIR, and in the PATH of --environment", &start_directory},
     {ARGS_STRING, 0, "overlay", "DIR", "let CMD see each file DIR/PATH in place of /PATH", &overlay},
+    {ARGS_LIST, 0, "variable", "NAME[=VALUE]", "set or unset a variable for CMD alone (repeatable)", &variables},
     {ARGS_INT, 0, "newest-file", "NS", "hide the files that were made after this time, in ns since 1970", &newest_file},
     {ARGS_STRING, 0, "follow", "RUN", "resume from this recording instead of starting CMD", &follow_run},
     {ARGS_STRING, 0, "from", "EVENT", "with --follow, simulate from this event on", &follow_event},
@@ -92,6 +93,21 @@ static bool environment_load(char ***environment, const char *name, struct drd_e
 {
     char path[PATH_MAX];
     return refs_resolve(name, path, e) && (*environment = environment_of(path, e));
+}
+
+/* DRD's own process does not get these variables, since a run from elsewhere may have chosen them. */
+static void variables_apply(struct words *out, char *const *environment)
+{
+    words_add_all(out, environment);
+    for (size_t i = 0; i < variables.count; i++) {
+        const char *variable = variables.item[i];
+        const size_t length = strcspn(variable, "=");
+        for (size_t at = out->count; at--;)
+            if (!strncmp(out->word[at], variable, length) && out->word[at][length] == '=')
+                words_remove(out, at);
+        if (variable[length])
+            words_add(out, variable);
+    }
 }
 
 static bool output_choose(struct refs_entry *entry, struct drd_error *e)
@@ -272,11 +288,17 @@ static int run(struct cmd_context *c)
     if (ok && !like && !follow_run && plan_count(&plan, plan_step_is_java_sleep) && !jvm_lines_enable(test.words.word, &missing))
         cmd_warn_text(missing.message);
     o.command = test.words.word;
+    struct words changed = {0};
+    if (variables.count) {
+        variables_apply(&changed, environment ? environment : environ);
+        o.environment = changed.word;
+    }
     ok = ok && (!follow_run || follow_load(&s, &c->error)) && simulate_in(test.directory, o, &s, &result, &c->error);
     if (ok && result.kept && test.directory)
         typed_write(o.output, c->argv, NULL, NULL);
     plan_fini(&plan);
     words_free(environment);
+    words_fini(&changed);
     follow_close(s.follow);
     if (ok && result.kept && !no_rows)
         run_view_finish(o.output);

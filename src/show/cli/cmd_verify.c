@@ -253,11 +253,22 @@ static bool new_build_check(struct session *s, struct verify_result *r)
     return is_good;
 }
 
+/* The job's own command needs the job's folder, also if the user types it at the top of the checkout. */
+static bool repeats_command(const struct verify_result *r, char *const *command)
+{
+    char *typed = words_shell(command);
+    char *own = words_shell(r->subject.command.word);
+    const bool is_same = r->has_moved && text_is(typed, own);
+    free(own);
+    free(typed);
+    return is_same;
+}
+
 static bool result_make(struct session *s, struct verify_result *r)
 {
     if (!subject_read(s, r))
         return false;
-    if (s->command) {
+    if (s->command && !repeats_command(r, s->command)) {
         words_fini(&r->subject.command);
         words_add_all(&r->subject.command, s->command);
         *r->subject.directory = 0;

@@ -14,6 +14,7 @@
 #include "util/alloc.h"
 #include "util/secret.h"
 #include "util/text.h"
+#include "verify/relocation.h"
 #include "verify/target.h"
 #include "views/diff_twin.h"
 
@@ -48,25 +49,13 @@ static const char *path_below(const char *path, const char *directory)
     return path + length + (path[length] == '/');
 }
 
-static void top_find(const char *directory, char top[PATH_MAX])
-{
-    text_copy(directory, top, PATH_MAX);
-    for (char *slash; (slash = strrchr(top, '/')); *slash = '\0') {
-        char git[PATH_MAX + sizeof "/.git"];
-        snprintf(git, sizeof git, "%s/.git", top);
-        if (!access(git, F_OK))
-            return;
-    }
-    text_copy(directory, top, PATH_MAX);
-}
-
 static bool side_read(struct side *s, const struct run_view *run, const char *program)
 {
     const bool is_read = again_facts_read(&s->origin, run->path, &(struct drd_error){0});
     const bool was_replaced = !program || store_fact(run->store, TWIN_REPLACED_FACT, NULL, 0);
     s->program = was_replaced ? store_fact_text(run->store, TWIN_REPLACED_FACT) : xstrdup(program);
     s->directory = typed_read(&s->typed, run->store) ? s->typed.directory : s->origin.directory;
-    top_find(s->directory, s->top);
+    checkout_top_find(s->directory, s->top);
     return is_read && !s->origin.is_recorded && *s->directory == '/';
 }
 

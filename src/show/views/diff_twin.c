@@ -16,6 +16,7 @@
 #include "util/text.h"
 #include "util/units.h"
 #include "verify/programs.h"
+#include "verify/relocation.h"
 
 #define TWINS "twins"
 #define HANG_FACTOR 10 /* times the length of the run, after which its twin is stopped */
@@ -27,6 +28,7 @@ struct twin {
     const char *binary;
     char replaced[PATH_MAX]; /* for TWIN_REPLACED_FACT */
     struct shrink_origin origin;
+    struct relocation relocation;
     char *path;
     char scratch[PATH_MAX]; /* It is also the overlay. */
 };
@@ -64,8 +66,10 @@ static void files_list(struct twin *t)
 
 static bool link_make(const struct twin *t, const char *path, struct drd_error *e)
 {
-    return programs_link(t->scratch, path, t->binary) ||
-           error_set_errno(e, DRD_EXIT_CANNOT, "cannot replace %s in the simulation", path);
+    char *place = relocation_text(&t->relocation, path);
+    const bool is_linked = programs_link(t->scratch, place, t->binary);
+    free(place);
+    return is_linked || error_set_errno(e, DRD_EXIT_CANNOT, "cannot replace %s in the simulation", path);
 }
 
 static bool program_replace(struct twin *t, struct program_file *f, struct drd_error *e)
@@ -101,6 +105,8 @@ static bool programs_replace(struct twin *t, struct drd_error *e)
     struct programs programs;
     struct verify_case c = {.plan = t->origin.plan};
     bool is_good = true;
+    if (access(t->origin.directory, X_OK))
+        relocation_find(&t->relocation, &t->origin);
     files_list(t);
     programs_read(&programs, t->run->path);
     programs_anchor(&programs, &(struct diagnosis){0}, &c);
@@ -151,6 +157,8 @@ static enum again_next job_ended(void *context, size_t job, const struct explore
 
 static bool twin_run(struct twin *t, struct drd_error *e)
 {
+    relocation_directory(&t->relocation, t->origin.directory);
+    relocation_command(&t->relocation, t->run->path, t->origin.command);
     struct again again = {.setting = again_setting_of(&t->origin),
                           .scratch = t->scratch,
                           .make = job_make,
@@ -160,12 +168,13 @@ static bool twin_run(struct twin *t, struct drd_error *e)
     again.setting.limit = t->origin.limit;
     if (!t->origin.limit && !plan_find(&t->origin.plan, PLAN_LIMIT))
         again.setting.limit = SEARCH_LIMIT + HANG_FACTOR * (t->run->end - t->run->begin) / SECOND;
-    if (access(t->origin.directory, X_OK)) {
-        cmd_warn("the run's directory is gone, so B runs in the current directory");
-        again.setting.directory = NULL;
-    }
+    if (*t->relocation.from)
+        cmd_warn("the run was made in %s, and B runs in %s", t->relocation.from, t->relocation.to);
     typed_run_check_secrets(t->run->path, cmd_warn_text);
-    return first_replace(t, e) && again_run(&again, 1, e);
+    if (!first_replace(t, e))
+        return false;
+    relocation_link(&t->relocation, t->scratch);
+    return again_run(&again, 1, e);
 }
 
 bool twin_simulate(const struct run_view *run, const bool *wanted, const char *binary, char out[PATH_MAX],
