@@ -20,7 +20,8 @@ commit() {
 }
 
 says() { tr -s ' \n' ' ' <out | grep -q -e "$1" || wrong "not said: $1"; }
-printed() { grep -o 'git bisect run .*' out || true; }
+# These tests always fail, so two seeds will do.
+printed() { grep -o 'git bisect run .*' out | sed 's/seq 69/seq 1/' || true; }
 
 # finds COMMIT NEW OLD LINE
 finds() {
@@ -77,13 +78,13 @@ simulate later bad.drd --plan ../plan -- ./node
 expect 1 drd diff good.drd bad.drd
 line=$(printed)
 says "BUILD=.*the node/node"
-says 'use --same ../good.drd'
+says 'change == to !='
 sh -c "$line" >out 2>err && wrong "the bisection runs without BUILD"
 grep -q 'BUILD: ' err || wrong "BUILD is not asked for"
 export BUILD="$build"
 finds crash later first "$line"
 grep -q 'error: ' err || wrong "the bisection did not meet the commit that does not build"
-finds fix last crash "$(printf %s "$line" | sed 's|--same ../bad.drd|--same ../good.drd|')"
+finds fix last crash "$(printf %s "$line" | sed 's/ == / != /')"
 [ ! -e "$DRD_STORE/runs" ] || wrong "the bisection has used the store"
 
 # Only a step differs.

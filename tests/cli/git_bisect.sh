@@ -1,6 +1,6 @@
 #!/bin/sh
-# The recipe of docs/drd-explain.md for versions of a program: git bisect run finds the commit that brought a mistake, past
-# one that cannot be built. And what drd explain --bisect says of what.
+# git bisect run with drd explain --bisect finds the commit that brought a mistake, past one that cannot be built. And what
+# drd explain --bisect says of what.
 #   git_bisect.sh BUILD SCRATCH
 # long: a program is built and simulated at each step
 # needs: git kv_client raftkv
@@ -48,8 +48,8 @@ commit "Yet more words"
 commit "The last words"
 
 cd ..
-recipe=$(sed -n "/git bisect run sh -c/,/'\$/{p;/'\$/q}" "$here/../../docs/drd-explain.md" | sed 's/^ *//')
-[ -n "$recipe" ] || { wrong "no recipe in docs/drd-explain.md"; leave; }
+recipe="git bisect run sh -c 'make || exit 125
+    rm -f bisect.drd; drd record -o bisect.drd -- sh test.sh; drd explain --bisect bisect.drd'"
 
 # finds GOOD RECIPE: between GOOD and the last commit it is the sixth.
 finds() {
@@ -94,4 +94,13 @@ git -C repo checkout -q c5
 expect 0 "$drd" explain --bisect repo/good.drd
 [ "$(cat out)" = good ] || wrong "good: other words"
 expect 0 "$drd" explain --bisect --same "$mark" repo/good.drd
+
+# Raft holds in these runs, but they fail.
+for ending in 'exit 3' 'kill -ABRT $$' 'sleep 9999'; do
+    rm -f failed.drd
+    "$drd" simulate --limit 900 -o failed.drd -- sh -c "cd repo; sh test.sh; $ending" >out 2>err || true
+    expect 1 "$drd" explain --bisect failed.drd
+    expect 1 "$drd" explain --bisect --same failed.drd failed.drd
+    expect 125 "$drd" explain --bisect --same "$mark" failed.drd
+done
 leave

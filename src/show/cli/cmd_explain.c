@@ -246,16 +246,15 @@ static int explain_exit(const struct conclusion *c)
     return any_failure ? failure_exit(c) : verdict_exit(&c->verdict);
 }
 
-/* A mistake other than the one that is looked for may hide it: that commit says nothing. */
-static int bisect_exit(const struct verdict *v, const char *wanted, const char *found)
+/* A failure other than the one that is looked for may hide it: that commit says nothing. */
+static int bisect_exit(const struct conclusion *c, const char *wanted, const char *found)
 {
+    const struct verdict *v = &c->verdict;
     if (*wanted && *found && is_same(wanted, found))
         return DRD_EXIT_DIFFERS;
-    if (v->promise)
+    if (v->promise || v->status == VERDICT_VIOLATED || failure_exit(c) == DRD_EXIT_DIFFERS)
         return *wanted ? DRD_EXIT_CANNOT : DRD_EXIT_DIFFERS;
-    if (v->status == VERDICT_NONE)
-        return DRD_EXIT_OK;
-    return v->status == VERDICT_VIOLATED && !*wanted ? DRD_EXIT_DIFFERS : DRD_EXIT_CANNOT;
+    return v->outcome == RUN_PASSED && v->status == VERDICT_NONE ? DRD_EXIT_OK : DRD_EXIT_CANNOT;
 }
 
 static void bisect_print(const struct verdict *v, int code, const char *found)
@@ -269,7 +268,9 @@ static void bisect_print(const struct verdict *v, int code, const char *found)
     } else if (v->finding) {
         fputs("  ", stdout);
         verdict_headline(v, v->finding, stdout);
-    } else if (v->status == VERDICT_UNKNOWN) {
+    } else if (v->outcome == RUN_FAILED) {
+        fputs("  the run failed; drd explain says how", stdout);
+    } else if (v->outcome == RUN_UNCHECKED || v->status == VERDICT_UNKNOWN) {
         fputs("  the verdict is unknown; drd explain says what is missing", stdout);
     }
     putchar('\n');
@@ -286,7 +287,7 @@ static int run_bisect(struct cmd_context *c)
     fingerprint_name(&j.conclusion.verdict, found);
     if (*wanted && strstr(j.conclusion.aliases, wanted)) /* An earlier release gave the failure that name. */
         memcpy(wanted, found, sizeof wanted);
-    int code = bisect_exit(&j.conclusion.verdict, wanted, found);
+    int code = bisect_exit(&j.conclusion, wanted, found);
     bisect_print(&j.conclusion.verdict, code, found);
     judged_fini(&j);
     return code;

@@ -19,6 +19,7 @@
 #include "views/diff_twin.h"
 
 #define SKIP " || exit 125; "
+#define SEEDS 70 /* as in docs/drd-explain.md: enough for a test that fails in 10% of its runs */
 #define SCRATCH ".bisect"
 #define STEP_RUN "bisect.run" /* drd triage would read a .drd file */
 
@@ -36,6 +37,7 @@ struct script {
     const char *folder;     /* of the command, below the top; may be "" */
     char home[PATH_MAX];    /* the same as an absolute path */
     char built[PATH_MAX];   /* the Go test program that the script builds; may be "" */
+    char seed[TEXT_MAX];
     bool has_own_store;
     FILE *out;
 };
@@ -200,13 +202,13 @@ static bool has_other_environment(const struct shrink_origin *o)
 }
 
 /* The stored plan has the faults that a model drew. */
-static void simulation_print(const struct script *s)
+static void simulation_print(const struct script *s, const char *seed)
 {
     const struct shrink_origin *o = &s->own.origin;
     const struct plan_step *version = plan_find(&o->plan, PLAN_SIMULATOR);
     const bool has_default_plan = o->plan.count == 1 && version && version->value == SIMULATOR_NEWEST;
     const uint64_t limit = MAX(o->limit, s->other.origin.limit);
-    fprintf(s->out, "rm -f " STEP_RUN "; drd simulate --seed %" PRId64, (int64_t)o->seed);
+    fprintf(s->out, "rm -f " STEP_RUN "; drd simulate --seed %s", seed);
     if (!has_default_plan)
         run_print(s, " --plan ", &s->own, s->out);
     if (has_other_environment(o))
@@ -233,18 +235,29 @@ static void seeds_check_print(const struct script *s, FILE *note)
         fputs(" Export the test's variables.", note);
 }
 
+/* Any change can move a flaky failure to other seeds. So a commit is good only after SEEDS runs without it. */
+static void failure_check_print(const struct script *s, FILE *note)
+{
+    fprintf(s->out, "for n in %s $(seq %d); do ", s->seed, SEEDS - 1);
+    simulation_print(s, "$n");
+    run_print(s, "; drd explain --exit-code --same ", &s->own, s->out);
+    fputs(" " STEP_RUN "; s=$?; [ $s = 0 ] || break; done; exit $((s > 1 ? s : s == 1))", s->out);
+    fputs("To find a fix, change == to !=.", note);
+}
+
+/* Neither run failed, but only one was stopped. */
 static void outcome_check_print(const struct script *s, FILE *note)
 {
-    simulation_print(s);
+    simulation_print(s, s->seed);
     run_print(s, "; drd explain --exit-code --same ", &s->own, s->out);
     fputs(" " STEP_RUN, s->out);
     run_print(s, "To find a fix, use --same ", &s->other, note);
-    fputs(". A flaky test needs several seeds.", note);
+    fputc('.', note);
 }
 
 static void steps_check_print(const struct script *s, FILE *note)
 {
-    simulation_print(s);
+    simulation_print(s, s->seed);
     run_print(s, "; drd diff --no-pager ", &s->own, s->out);
     fputs(" " STEP_RUN "; exit $(($? > 1 ? 125 : $?))", s->out);
     fputs("If B is OLD, swap A and B.", note);
@@ -304,8 +317,11 @@ struct bisection bisection_make(const struct run_view *const run[2], const struc
         const bool is_of_search =
             plan_find(&s.own.origin.plan, PLAN_FILES) || plan_find(&s.own.origin.plan, PLAN_BUILT);
         s.has_own_store = ends_differ && (has_pauses || is_of_search);
-        if (ends_differ)
-            bisection_fill(&b, &s, s.has_own_store ? seeds_check_print : outcome_check_print);
+        snprintf(s.seed, sizeof s.seed, "%" PRId64, (int64_t)s.own.origin.seed);
+        if (s.has_own_store)
+            bisection_fill(&b, &s, seeds_check_print);
+        else if (ends_differ)
+            bisection_fill(&b, &s, end[own]->kind == RUN_END_FAILED ? failure_check_print : outcome_check_print);
         else if (!has_pauses && !*s.own.typed.test) /* Only drd verify moves pauses, and selects one test. */
             bisection_fill(&b, &s, steps_check_print);
     }
