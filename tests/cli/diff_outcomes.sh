@@ -59,6 +59,21 @@ run y sh -c './renamed e; exit'
 alike x y
 differ good y '(.twins | not) and .builds == "different"'
 
+# Another account is no cause. A variable that alone differs may be one.
+(export HOME=/home/ci USER=ci && run elsewhere old/p a)
+(export STRICT=1 && run strict old/p a)
+expect 1 "$drd" diff a.drd elsewhere.drd
+lacks 'HOME|USER'
+says 'B [a-z]* in the same way.*Some variables differ'
+expect 1 "$drd" diff a.drd strict.drd
+has 'STRICT=1'
+
+# One property is violated in both runs, but the nodes broke different rules.
+cp "$(dirname "$0")"/../../traces/T0[24].drd .
+differ T02 T04
+expect 1 "$drd" diff T02.drd T04.drd
+lacks 'in the same way'
+
 run b new/p b
 run c new/p c
 differ a b

@@ -105,7 +105,7 @@ static const struct arrow {
     {"triage",
      "answer describe screen sections doc conclude proof promise account hang fingerprint cause verdict "
      "simulate source guess waits autopsy incident failure diff history raft protocol flow runner store trace"},
-    {"report", "steps answer doc verdict diff raft protocol store"},
+    {"report", "steps answer doc fingerprint verdict diff raft protocol store"},
     {"explore", "doc promise account fingerprint cause verdict waits guess probe diff triage simulate tracer replay "
                 "program incident failure history raft protocol flow runner store trace watch"},
     {"prove",

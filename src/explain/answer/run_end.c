@@ -318,6 +318,9 @@ void run_end_read(struct run_end *end, struct conclusion *c, const struct conclu
         end->trait[RUN_END_STATUS] = 1 + (uint64_t)c->exit_status;
     if (c->kind == CONCLUSION_VIOLATION && c->verdict.finding)
         end->trait[RUN_END_FINDING] = 1 + (uint64_t)c->verdict.finding->property;
+    const struct raft_break *cause = c->verdict.cause.rule_break;
+    if (end->kind == RUN_END_FAILED && cause && !cause->unrecorded)
+        end->trait[RUN_END_RULE] = 1 + (uint64_t)cause->class;
 }
 
 bool run_ends_differ(const struct run_end *a, const struct run_end *b, bool is_same_build)

@@ -18,6 +18,7 @@ enum run_end_trait {
     RUN_END_CHECK,
     RUN_END_FUNCTION,
     RUN_END_FINDING,
+    RUN_END_RULE, /* of Raft, whose break explains the failure */
     RUN_END_LINE, /* only within one build */
     RUN_END_TRAITS
 };

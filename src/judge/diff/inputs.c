@@ -32,6 +32,7 @@ struct inputs {
     struct map reported; /* variables, by name: children inherit them */
     struct inputs_difference difference[INPUTS_RUNTIME + 1][DIFFERENCES_MOST];
     size_t differences[INPUTS_RUNTIME + 1];
+    bool has_other_place; /* also if its rank had no room for it */
 };
 
 static uint64_t masked_hash(const struct inputs *in, const char *text, enum noise_level level)
@@ -146,6 +147,21 @@ static struct inputs_difference *add_difference(struct inputs *in, enum inputs_r
     return d;
 }
 
+/* A variable that names a file which the run read is a setting. */
+static bool is_place(const struct input_list *list, const struct input *variable)
+{
+    if (!variable || variable->type != INPUT_VARIABLE || variable->owner)
+        return false;
+    const char *value = strchr(variable->text, '=');
+    if (!value || *++value != '/')
+        return false;
+    for (const struct input *file = list->input; file < list->input + list->count; file++) {
+        if (file->type == INPUT_FILE && text_is(file->name, value))
+            return false;
+    }
+    return true;
+}
+
 static void report(struct inputs *in, const struct input *const pair[2])
 {
     static const enum inputs_kind kinds[INPUT_TYPES] = {[INPUT_COMMAND] = INPUTS_STARTED_WITH,
@@ -157,11 +173,14 @@ static void report(struct inputs *in, const struct input *const pair[2])
     const struct input *input = pair[1] ? pair[1] : pair[0];
     if (*input->name && !set_add(&in->reported, map_text_key(input->name) + input->type))
         return;
+    const bool are_places = is_place(&in->list[0], pair[0]) && is_place(&in->list[1], pair[1]);
+    in->has_other_place |= are_places;
     struct inputs_difference *d =
         add_difference(in, rank_of(in, pair), input->is_missing ? INPUTS_NOT_FOUND : kinds[input->type]);
     if (!d)
         return;
 
+    d->is_place = are_places;
     text_copy(input->process->node, d->process, sizeof d->process);
     for (int side = 0; side < 2; side++) {
         if (pair[side])
@@ -330,6 +349,22 @@ void inputs_destroy(struct inputs *in)
 bool inputs_are_cut(const struct inputs *in)
 {
     return in && (in->list[0].is_cut || in->list[1].is_cut);
+}
+
+bool inputs_drop_surroundings(struct inputs *in, bool has_other_code)
+{
+    const bool are_unlike = has_other_code || in->has_other_place;
+    bool has_dropped = false;
+    for (int rank = 0; are_unlike && rank <= INPUTS_ENVIRONMENT; rank++) {
+        size_t kept = 0;
+        for (size_t i = 0; i < in->differences[rank]; i++) {
+            if (rank != INPUTS_ENVIRONMENT && !in->difference[rank][i].is_place)
+                in->difference[rank][kept++] = in->difference[rank][i];
+        }
+        has_dropped |= kept < in->differences[rank];
+        in->differences[rank] = kept;
+    }
+    return has_dropped;
 }
 
 const struct inputs_difference *inputs_difference(const struct inputs *in, size_t index)

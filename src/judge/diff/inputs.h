@@ -47,6 +47,7 @@ struct inputs_difference {
     char name[INPUTS_QUOTED];
     char value[2][INPUTS_QUOTED]; /* equal if the difference is secret or binary */
     char event[2][96];            /* "": that run has no such event */
+    bool is_place;                /* a variable of the whole run that names directories, such as HOME or PATH */
 };
 
 struct inputs;
@@ -55,6 +56,10 @@ struct inputs;
 struct inputs *inputs_create(const struct inputs_run run[2], struct drd_error *e);
 void inputs_destroy(struct inputs *in);       /* accepts NULL */
 bool inputs_are_cut(const struct inputs *in); /* by INPUTS_MOST; accepts NULL */
+
+/* A variable that nothing names is a suspect only if the runs are otherwise alike. This removes those variables if the
+ * code differs, or if another home or search path shows another machine or job. Returns whether it removed any. */
+bool inputs_drop_surroundings(struct inputs *in, bool has_other_code);
 
 /* The differences by rank, and by causal order within a rank. NULL: there are no more. */
 const struct inputs_difference *inputs_difference(const struct inputs *in, size_t index);

@@ -103,6 +103,7 @@ void diff_setup_read(struct diff_setup *s, const struct inputs_run run[2])
         s->is_simulated[side] =
             store_fact(store, "seed", seed, sizeof seed) || store_fact(store, "follow_seed", seed, sizeof seed);
         s->seed[side] = strtoull(seed, NULL, 10);
+        commit_of_run(store, s->commit[side]);
         loaded_read(&loaded[side], store, run[side].process, run[side].processes);
 
         /* One model draws other faults as soon as the runs diverge. Those are an effect, and no part of the set-up. */
@@ -120,6 +121,11 @@ void diff_setup_read(struct diff_setup *s, const struct inputs_run run[2])
         loaded_fini(&loaded[side]);
         plan_fini(&plan[side]);
     }
+}
+
+bool diff_setup_commits_differ(const struct diff_setup *s)
+{
+    return *s->commit[0] && *s->commit[1] && !text_is(s->commit[0], s->commit[1]);
 }
 
 void diff_setup_fini(struct diff_setup *s)

@@ -3,6 +3,7 @@
 #define DRD_DIFF_SETUP_H
 
 #include "diff/inputs.h"
+#include "store/commit.h"
 
 enum diff_builds { DIFF_BUILDS_UNKNOWN, DIFF_BUILDS_SAME, DIFF_BUILDS_DIFFER };
 
@@ -12,6 +13,7 @@ struct diff_setup {
     bool are_twins;  /* Both are simulated from one start with one seed, so they do not differ by chance. */
     bool is_renamed; /* They would be twins, but a program has two names, and its name selects its random numbers. */
 
+    char commit[2][COMMIT_SIZE]; /* "": not known */
     enum diff_builds builds;
     char *program[2]; /* the path of the first program, library or class file that differs; may be NULL */
 
@@ -22,6 +24,7 @@ struct diff_setup {
 };
 
 void diff_setup_read(struct diff_setup *s, const struct inputs_run run[2]);
+bool diff_setup_commits_differ(const struct diff_setup *s); /* Both are known. */
 void diff_setup_fini(struct diff_setup *s);
 
 #endif

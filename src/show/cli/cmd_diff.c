@@ -276,7 +276,7 @@ static int compare_runs(struct cmd_context *c, struct side side[2], struct compa
         return cmd_failed(c);
     }
     if (is_text)
-        comparison_add_inputs(both);
+        comparison_add_inputs(both, options.context >= 0);
     print(c, side, both, j);
     return comparison_differs(both) ? DRD_EXIT_DIFFERS : DRD_EXIT_OK;
 }

@@ -231,7 +231,7 @@ static bool sides_compare(struct side side[2], struct report *r, struct comparis
     comparison_begin(both);
     if (!comparison_read(both, e) || !comparison_make(both, (struct diff_options){0}, e))
         return false;
-    comparison_add_inputs(both);
+    comparison_add_inputs(both, false);
     r->comparison = both;
     r->diff = both->problem ? NULL : &both->diff;
     for (int i = 0; r->diff && i < 2; i++)

@@ -107,6 +107,7 @@ void report_differences(const struct report *r, FILE *out)
     put_logs(c, out);
     if (comparison_has_step(c))
         put_sentence(comparison_setup_text(c), out);
+    put_sentence(comparison_commit_text(c), out);
     for (int side = 0; side < 2; side++)
         put_sentence(comparison_plan_text(c, side), out);
     for (size_t i = 0; i < comparison_inputs_shown(c); i++)

@@ -116,11 +116,14 @@ bool comparison_make(struct comparison *c, struct diff_options options, struct d
     return (!options.are_twins || twins_find(c, &options, e)) && election_race_read(c, e);
 }
 
-void comparison_add_inputs(struct comparison *c)
+void comparison_add_inputs(struct comparison *c, bool is_whole)
 {
     const struct inputs_run run[2] = {inputs_run_of(&c->side[0]), inputs_run_of(&c->side[1])};
     if (inputs_are_recorded(run))
         c->inputs = inputs_create(run, NULL);
+    const bool has_other_code = c->setup.builds == DIFF_BUILDS_DIFFER || diff_setup_commits_differ(&c->setup);
+    if (c->inputs && !is_whole)
+        c->has_dropped_variables = inputs_drop_surroundings(c->inputs, has_other_code);
 }
 
 void comparison_fini(struct comparison *c)
@@ -147,7 +150,8 @@ bool comparison_differs(const struct comparison *c)
 {
     if (c->ends_differ)
         return true;
-    return c->has_raft ? c->diff.first.any || comparison_has_step(c) : comparison_inputs_shown(c) > 0;
+    return c->has_raft ? c->diff.first.any || comparison_has_step(c)
+                       : comparison_inputs_shown(c) > 0 || c->has_dropped_variables;
 }
 
 size_t comparison_inputs_shown(const struct comparison *c)

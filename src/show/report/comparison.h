@@ -21,6 +21,7 @@ struct comparison {
     struct compared_run side[2];
     struct diff_setup setup;
     struct inputs *inputs; /* NULL: they were not compared */
+    bool has_dropped_variables;
     bool ends_differ;
 
     bool has_raft; /* in at least one run */
@@ -39,7 +40,8 @@ void comparison_begin(struct comparison *c); /* reads the set-up, which needs no
 /* Reads the outcomes and the events of both runs. False: a run is damaged. */
 bool comparison_read(struct comparison *c, struct drd_error *e);
 bool comparison_make(struct comparison *c, struct diff_options options, struct drd_error *e);
-void comparison_add_inputs(struct comparison *c);
+/* Unless `is_whole`, it leaves out the variables that only describe another machine or job. */
+void comparison_add_inputs(struct comparison *c, bool is_whole);
 void comparison_fini(struct comparison *c);
 
 bool comparison_differs(const struct comparison *c);
@@ -58,8 +60,10 @@ uint64_t compared_run_since(const struct compared_run *r, uint64_t time);
 char *comparison_end_text(const struct comparison *c, int side);
 char *comparison_rule_text(const struct comparison *c, int side);
 char *comparison_setup_text(const struct comparison *c);
+char *comparison_commit_text(const struct comparison *c);
 char *comparison_plan_text(const struct comparison *c, int side);
 char *comparison_input_text(const struct comparison *c, size_t index);
+char *comparison_environment_text(const struct comparison *c);
 char *comparison_raft_text(const struct comparison *c);
 char *comparison_event_text(const struct comparison *c, int side); /* of twins.item */
 char *comparison_sequel_text(const struct comparison *c, int side);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "fingerprint/fingerprint.h"
 #include "report/comparison.h"
 #include "store/redact.h"
 #include "util/alloc.h"
@@ -18,11 +19,20 @@ static const char *time_text(const struct compared_run *r, uint64_t time, char o
     return out;
 }
 
+/* Different bugs may fail one check with the same words. */
+static bool has_same_fingerprint(const struct comparison *c)
+{
+    struct verdict_fingerprint f[2] = {0};
+    for (int side = 0; side < 2; side++)
+        verdict_fingerprint(&c->side[side].conclusion->verdict, &f[side]);
+    return text_is(f[0].value, f[1].value);
+}
+
 char *comparison_end_text(const struct comparison *c, int side)
 {
     const struct run_end *end = &c->side[side].end, *first = &c->side[0].end;
     const bool is_repeat = text_is(end->message, first->message) && text_is(end->place, first->place);
-    if (side && *end->message && is_repeat && !c->ends_differ)
+    if (side && *end->message && is_repeat && !c->ends_differ && has_same_fingerprint(c))
         return xasprintf("B %s in the same way.", end->verb);
     return xasprintf("%c %s%s%s%s%s", 'A' + side, end->verb, *end->place ? " at " : "", end->place,
                      *end->message ? ": " : ".", end->message);
@@ -70,6 +80,18 @@ char *comparison_setup_text(const struct comparison *c)
                      s->seed[0], s->seed[1], build);
 }
 
+char *comparison_commit_text(const struct comparison *c)
+{
+    char a[COMMIT_SIZE], b[COMMIT_SIZE];
+    commit_short(c->setup.commit[0], a);
+    commit_short(c->setup.commit[1], b);
+    if (*a && *b && diff_setup_commits_differ(&c->setup))
+        return xasprintf("A ran at commit %s, and B at commit %s.", a, b);
+    if (*a && *b)
+        return xasprintf("Both ran at commit %s.", a);
+    return *a || *b ? xasprintf("%c ran at commit %s.", *a ? 'A' : 'B', *a ? a : b) : NULL;
+}
+
 char *comparison_plan_text(const struct comparison *c, int side)
 {
     const size_t count = c->setup.steps[side];
@@ -96,6 +118,13 @@ char *comparison_input_text(const struct comparison *c, size_t index)
         return NULL;
     inputs_text(inputs_difference(c->inputs, index), (const char *const[]){"A", "B"}, text, sizeof text);
     return xasprintf("Inputs differ: %s", text);
+}
+
+char *comparison_environment_text(const struct comparison *c)
+{
+    const bool is_only_input = c->has_dropped_variables && !comparison_inputs_shown(c);
+    return is_only_input ? xstrdup("Some variables differ, with no sign of an effect. drd diff -U 0 shows them.")
+                         : NULL;
 }
 
 bool comparison_steps_read_alike(const struct comparison *c)

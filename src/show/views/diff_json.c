@@ -11,6 +11,7 @@ static void run_json(const struct diff_screen *s, int side, struct json_writer *
     jw_put_string(j, "run", n->run);
     jw_put_string(j, "command", n->command);
     jw_put_string(j, "started", n->started);
+    jw_put_string(j, "commit", *c->setup.commit[side] ? c->setup.commit[side] : NULL);
     jw_put_string(j, "drd_version", n->version);
     jw_put_string(j, "state", n->state);
     jw_put_uint(j, "messages", c->side[side].events.messages);

@@ -65,6 +65,7 @@ static void head_print(const struct diff_screen *s, FILE *out)
     diverged_draw(c, &(struct logs_pen){DIFF_SCREEN_COLUMNS, out, s->view->style.bad, .plain = s->view->style.plain});
     rules_print(s, out);
     sentence_print(s, "", comparison_setup_text(c), out);
+    sentence_print(s, "", comparison_commit_text(c), out);
     sentence_print(s, "", comparison_plan_text(c, 0), out);
     sentence_print(s, "", comparison_plan_text(c, 1), out);
     if (c->has_raft)
@@ -262,6 +263,7 @@ static void foot_print(const struct diff_screen *s, FILE *out)
     const struct comparison *c = s->comparison;
     const int worse = comparison_worse_side(c);
     struct bisection b = diff_screen_bisection(s);
+    sentence_print(s, "", comparison_environment_text(c), out);
     sentence_print(s, "", comparison_timing_text(c), out);
     sentence_print(s, "", comparison_unread_text(c), out);
     sentence_print(s, "", comparison_inferred_text(c), out);
