@@ -11,7 +11,7 @@
 #define HOSTS_MOST 1000
 #define HOST_DRIFT_MOST 5000000 /* parts per billion */
 #define HOST_ERROR_UNKNOWN (-1)
-#define HOST_COMMAND_FACT "command_process" /* the process whose end decides the exit status of a merged run */
+#define HOST_COMMAND_FACT "command_process" /* the process whose end decides the exit status; 1 if missing */
 
 /* Converts a host's CLOCK_MONOTONIC to the time of the run. All zeros changes nothing. */
 struct host_clock {

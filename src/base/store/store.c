@@ -18,6 +18,7 @@
 #include "store/live.h"
 #include "store/mask.h"
 #include "store/page.h"
+#include "store/process_ends.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
 #include "util/monotonic.h"
@@ -628,6 +629,7 @@ bool store_processes(struct store *s, struct store_process **out, size_t *count,
         store_failed(s, e);
     sqlite3_reset(st);
     if (ok) {
+        process_ends_read(s, list, n);
         *out = list;
         *count = n;
         return true;

@@ -76,6 +76,9 @@ struct store_process {
     char *incomplete_reason; /* or NULL */
     uint64_t draft;          /* bytes at the end of the stream that are a call begun and not ended */
     uint32_t host;           /* in a merged run its recording, from 1 (store/hosts.h); else 0 */
+    bool is_unwaited;        /* No wait shows its status: store/process_ends.h */
+    bool has_ended_early;    /* certainly before the command did, and before DRD began to stop the run */
+    bool has_ended_late;     /* certainly not; without either, the order is not known */
 };
 void store_process_fini(struct store_process *p);
 /* In a list in order of number, as store_processes gives it. NULL: there is none. */

@@ -17,6 +17,7 @@
 #include "promise/refusal.h"
 #include "screen/diagnostic.h"
 #include "screen/parts.h"
+#include "stall/stall.h"
 #include "util/text.h"
 #include "verdict/member_ids.h"
 #include "verdict/names.h"
@@ -215,6 +216,8 @@ static void asides_describe(struct diagnostic *d, const struct verdict *v)
         difference_aside(d, v);
     if (v->hangs && v->hangs->deadlock && cause != CLAIM_DEADLOCK)
         deadlock_aside(d, v);
+    if (v->account->death.process && cause != CLAIM_DEATH)
+        death_aside(d, v);
 }
 
 static void refusals_describe(struct diagnostic *d, const struct verdict *v)
@@ -261,6 +264,8 @@ static void failure_describe(struct diagnostic *d, const struct explanation *x)
             diagnostic_add_cluster(d, v);
         return;
     }
+    if (v->claims.failure == CLAIM_CRASH && stalls_failure(v->stalls) && !claims_cause(&v->claims))
+        diagnostic_add_outage(d, v);
     ids_describe(d, v);
     const struct diagnosis *found = v->account->diagnosis;
     if (found && *found->second.place)

@@ -34,6 +34,9 @@ void deadlock_aside(struct diagnostic *d, const struct verdict *v);
 void deadlock_sections(struct doc *d, struct explanation *x);
 void leaked_section(struct doc *d, struct explanation *x, const struct hang *h);
 
+/* death.c: its one line below another subject. It needs account.death. */
+void death_aside(struct diagnostic *d, const struct verdict *v);
+
 /* difference.c. The functions that take a verdict accept one without compared states. */
 void states_headline(const struct states_difference *d, char *out, size_t size);
 void difference_aside(struct diagnostic *d, const struct verdict *v); /* needs a difference */
@@ -82,8 +85,9 @@ const char *stall_title(const struct stall *s); /* the same for all runs with th
 void stall_sections(struct doc *d, const struct verdict *v, const struct clues *clues);
 const struct stall *stalls_under(const struct stalls *all, enum section section); /* that stall, or NULL */
 void reason_rows(struct doc *d, const struct verdict *v, const struct reasons *all, size_t most);
-void diagnostic_add_outage(struct diagnostic *d, const struct verdict *v); /* beside a violation that is the title */
-void stalls_json(const struct stalls *all, struct json_writer *j);         /* the key "stalls" of an open object */
+void diagnostic_add_outage(struct diagnostic *d,
+                           const struct verdict *v);               /* beside a violation or a crash as the title */
+void stalls_json(const struct stalls *all, struct json_writer *j); /* the key "stalls" of an open object */
 
 /* violation.c */
 void violation_aside(struct diagnostic *d, const struct verdict *v); /* its one line below another subject */

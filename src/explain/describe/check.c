@@ -245,10 +245,36 @@ bool failure_has_message(const struct verdict *v)
     return a->item && a->item->kind != FAILURE_LAST_LINE;
 }
 
+/* The sentence about the crash of a node, if the error message is not that node's and no stack places the crash. What
+ * the command then reported is only a consequence. May be NULL. */
+static const struct doc_row *unplaced_crash_row(const struct explanation *x)
+{
+    const struct account *a = x->account;
+    if (x->verdict->claims.failure != CLAIM_CRASH || !a->node || placed_crash(a))
+        return NULL;
+    const struct store_process *writer =
+        a->item ? store_process_find(a->verdict->process, a->verdict->processes, a->item->process) : NULL;
+    if (writer && text_is(writer->node, a->node->node))
+        return NULL;
+
+    for (const struct account_ending *end = a->ending; end < a->ending + a->endings; end++) {
+        for (size_t i = 1; end->process == a->node && i < x->failure.rows; i++) {
+            if (text_is(x->failure.row[i].event, end->event))
+                return &x->failure.row[i];
+        }
+    }
+    return NULL;
+}
+
 void diagnostic_add_failure(struct diagnostic *d, const struct explanation *x)
 {
     const struct verdict *v = x->verdict;
     const struct account *a = x->account;
+    const struct doc_row *death = *d->title ? NULL : unplaced_crash_row(x);
+    if (death) {
+        diagnostic_title(d, CLAIM_POSSIBLE, "%s", death->text);
+        text_copy(death->event, d->stop_event, sizeof d->stop_event);
+    }
     const bool has_title = *d->title;
     const bool has_lasting_break = d->class && v->cause.rule_break && v->cause.rule_break->is_lasting;
     const bool is_about_raft = verdict_violation(v) || v->inside || has_lasting_break;

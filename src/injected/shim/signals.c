@@ -35,6 +35,13 @@ static uint64_t *frame_mask(ucontext_t *frame)
     return (uint64_t *)(void *)&frame->uc_sigmask;
 }
 
+/* Only a new kernel keeps the status of an orphan for the recorder. The child of a vfork has its parent's slot. */
+static void death_note(int signo)
+{
+    if (shim_world == WORLD_LIVE && !simulated && stream.slot && (long)stream.slot->pid == RAW(SYS_getpid))
+        __atomic_store_n(&stream.slot->status, signo, __ATOMIC_RELEASE);
+}
+
 /* An interrupted wait that had not begun must not begin: see shim_syscall_interruptible. */
 static void frame_interrupt(ucontext_t *frame)
 {
@@ -145,6 +152,8 @@ void signals_sending(const struct call *call)
     struct thread *receiver = (int)call->arg[2] == SIGURG ? loader_thread_of((uint32_t)call->arg[1]) : NULL;
     if (receiver && has_handler(&signal_actions[SIGURG]) && (int)call->arg[0] == RAW(SYS_getpid))
         receiver->is_owed_urgent = true;
+    if ((int)call->arg[2] == SIGABRT && signal_actions[SIGABRT].handler == SIG_DFL && (int)call->arg[0] == RAW(SYS_getpid))
+        death_note(SIGABRT);
 }
 
 /* It arrives when the thread has left the shim's handler. */
@@ -478,6 +487,7 @@ void signals_fault(int signo, siginfo_t *info, void *context)
     if (self.companion && shim_world == WORLD_TRACE)
         for (;;) /* it alone died: the others have all turns from here on */
             trace_peek();
+    death_note(signo);
     struct kernel_sigaction standard = {SIG_DFL, SA_RESTORER, shim_restorer, 0};
     RAW(SYS_rt_sigaction, signo, &standard, 0, 8);
     if (info->si_code <= 0 || signo == SIGTRAP || signo == SIGSYS) /* a fault happens again by itself, a sent signal or a breakpoint does not */

@@ -132,6 +132,27 @@ static void endings_find(struct account *a, const struct conclusion *c, const st
     }
 }
 
+/* A failed run lists the exits before its failure among its endings. */
+static struct account_death death_find(const struct conclusion *c, const struct conclusion_run *run, bool has_failed)
+{
+    struct account_death first = {0};
+    const struct failure_endings *endings = &c->failure.endings;
+    bool *member = conclusion_members(c, run->process, run->processes);
+    size_t count = 0;
+    for (size_t i = 0; i < run->processes && !workload_is_present(&c->failure.workload); i++) {
+        const struct store_process *p = &run->process[i];
+        const struct death *d = &endings->conduct[i].death;
+        if ((has_failed && !d->is_late) || !ends_is_notable(endings, run->process, run->processes, member, i))
+            continue;
+        count++;
+        if (!first.process || p->end < first.process->end)
+            first = (struct account_death){p, d->hidden_status ?: endings->status[i], d->is_late, 0};
+        first.others = count - 1;
+    }
+    free(member);
+    return first;
+}
+
 /* A node that could not write explains more than the client that it left without an answer. */
 static void disk_error_find(struct account *a, const struct conclusion_run *run)
 {
@@ -159,9 +180,17 @@ static void other_tests_find(struct account *a, const struct conclusion_run *run
 
 /* ---- all ---- */
 
+/* The node that died first is the subject, also if only a later one printed an error message. */
+static bool is_of_other_node(const struct conclusion *c, const struct failure_item *item)
+{
+    const struct store_process *p = store_process_find(c->verdict.process, c->verdict.processes, item->process);
+    return c->crashed && p && !*item->test && !store_process_is_helper(p) && !text_is(p->node, c->crashed->node);
+}
+
 static void choose_item(struct account *a, const struct conclusion *c)
 {
-    const struct failure_item *first = c->failure.items ? &c->failure.item[0] : NULL;
+    const bool has_first = c->failure.items && !is_of_other_node(c, c->failure.item);
+    const struct failure_item *first = has_first ? c->failure.item : NULL;
     const bool is_named = c->item && c->item->test[0];
     a->item = first && !is_named && (first->test[0] || !c->item) ? first : c->item;
 
@@ -293,6 +322,7 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
     a->is_stuck = *c->world_end;
     a->site = c->crash_site.process ? &c->crash_site : NULL;
     a->actions = past_actions_read(c, run);
+    a->death = death_find(c, run, a->failed);
     if (!a->failed)
         return a;
     store_fact(run->store, "command", a->command, sizeof a->command);

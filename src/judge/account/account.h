@@ -57,6 +57,14 @@ struct account_ending {
     char event[96];
 };
 
+/* A server that died, although its death is not among the failures of the run. */
+struct account_death {
+    const struct store_process *process; /* NULL: none did */
+    int status;                          /* as waitpid(2) gives it */
+    bool is_late;                        /* as in struct death */
+    size_t others;                       /* later deaths of this kind */
+};
+
 struct account_test {
     const struct failure_item *item;
     char event[96];
@@ -104,6 +112,7 @@ struct account {
     const struct store_process *node; /* It crashed, or exited with an error; may be NULL. */
     struct account_ending *ending;    /* owned */
     size_t endings;
+    struct account_death death;      /* the earliest; also if nothing failed */
     size_t other_exits;              /* that `ending` leaves out */
     struct account_test *other_test; /* owned: the other tests that failed */
     size_t other_tests;

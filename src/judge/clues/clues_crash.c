@@ -41,6 +41,8 @@ void clues_add_crash(const struct clue_search *s, const struct conclusion_run *r
         snprintf(name, sizeof name, HANDED_FAULT_FACT, p->number);
         if (c->failure.endings.status[i] <= 0 || !store_fact(run->store, name, text, sizeof text))
             continue;
+        if (c->crashed && c->crashed->end < p->end) /* The earliest death is the failure. */
+            continue;
         if (c->has_late_crash && moment_precedes(&c->moment, run->store, p->number, p->events - 1))
             continue;
 

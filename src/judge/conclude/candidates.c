@@ -60,6 +60,13 @@ bool loss_claim(const struct verdict *v, struct claim *out)
 
 /* ---- progress ---- */
 
+/* What began after the death of a node is no cause of that death. */
+static bool follows_crash(const struct verdict *v, uint64_t time)
+{
+    const struct store_process *crashed = v->claims.failure == CLAIM_CRASH ? v->account->node : NULL;
+    return crashed && !v->promise && time > crashed->end;
+}
+
 /* The step at which a member last refused a request that its leader repeats, if there is such a loop. */
 static void stall_loop_stop(const struct verdict *v, const struct stall_period *p, char out[CLAIM_EVENT])
 {
@@ -83,6 +90,8 @@ bool stall_claim(const struct verdict *v, struct claim *out)
     const struct stall *s = &v->stalls->item[0];
     if (s->evidence == CLAIM_POSSIBLE || stall_is_unfounded(s, v->model))
         return false;
+    if (follows_crash(v, s->period.from + STALL_LASTING)) /* Each election begins as a short stall. */
+        return false;
 
     out->stall = s;
     if (!verdict_has_failed(v) &&
@@ -97,12 +106,12 @@ bool clue_claim(const struct verdict *v, struct claim *out)
 {
     (void)out;
     const bool has_cause = v->clues && reasons_have_line(&v->clues->section[CLUE_CAUSE]);
-    return has_cause && verdict_has_failed(v);
+    return has_cause && verdict_has_failed(v) && !follows_crash(v, v->clues->section[CLUE_CAUSE].item->at.time);
 }
 
 bool slow_claim(const struct verdict *v, struct claim *out)
 {
-    if (!v->clues || !v->clues->is_slow_headline)
+    if (!v->clues || !v->clues->is_slow_headline || follows_crash(v, v->clues->section[CLUE_SLOW].item->at.time))
         return false;
 
     struct reasons renamed;
@@ -110,6 +119,15 @@ bool slow_claim(const struct verdict *v, struct claim *out)
     if (event_is_of_node(v, renamed.item->event))
         text_copy(renamed.item->event, out->stop, sizeof out->stop);
     reasons_fini(&renamed);
+    return true;
+}
+
+bool death_claim(const struct verdict *v, struct claim *out)
+{
+    const struct store_process *p = v->account->death.process;
+    if (!p || verdict_has_failed(v))
+        return false;
+    event_name(p, p->events ? p->events - 1 : 0, out->stop, sizeof out->stop);
     return true;
 }
 

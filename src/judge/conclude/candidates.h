@@ -23,6 +23,7 @@ bool reruns_claim(const struct verdict *v, struct claim *out);
 bool stall_claim(const struct verdict *v, struct claim *out);
 bool clue_claim(const struct verdict *v, struct claim *out);
 bool slow_claim(const struct verdict *v, struct claim *out);
+bool death_claim(const struct verdict *v, struct claim *out);
 
 /* Whether the command failed, or a stall makes the run a hang. */
 bool verdict_has_failed(const struct verdict *v);

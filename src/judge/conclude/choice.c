@@ -149,6 +149,7 @@ static const struct cause_row {
     {CLAIM_RACE, OF_ANY_FAILURE, race_claim},
     {CLAIM_RERUNS, OF_ANY_FAILURE, reruns_claim},
     {CLAIM_OPERATION, OF_ANY_FAILURE, operation_claim},
+    {CLAIM_DEATH, OF_ANY_FAILURE, death_claim},
     {CLAIM_STALL, OF_PROGRESS, stall_claim},
     {CLAIM_CLUE, OF_PROGRESS, clue_claim},
     {CLAIM_SLOW, OF_PROGRESS, slow_claim},

@@ -288,10 +288,12 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
         store_reads_again(run->store);
     const unsigned former = (wanted & CONCLUSION_OLD_OWNERS ? FAILURE_OLD_OWNERS : 0) |
                             (wanted & CONCLUSION_OLD_CHOICE ? FAILURE_OLD_CHOICE : 0) |
-                            (wanted & CONCLUSION_OLD_OUTPUT ? FAILURE_OLD_OUTPUT : 0);
+                            (wanted & CONCLUSION_OLD_OUTPUT ? FAILURE_OLD_OUTPUT : 0) |
+                            (wanted & CONCLUSION_OLD_ENDS ? FAILURE_OLD_ENDS : 0);
     if (!failure_read_by(&c->failure, run->store, run->process, run->processes, former, e))
         return false;
-    c->has_new_marks = !former && check_marks_read(&c->failure, run->store, run->process, run->processes);
+    c->has_new_marks = !(former & ~(unsigned)FAILURE_OLD_ENDS) &&
+                       check_marks_read(&c->failure, run->store, run->process, run->processes);
     if (c->failure.workload.broken || workload_is_unchecked(&c->failure.workload))
         *c->world_end = '\0'; /* The workload's word counts, and not how the simulation ended. */
     moment_read(c, run);
@@ -423,21 +425,45 @@ bool conclusion_prepare(const struct conclusion_run *run, struct drd_error *e)
     return io_error_check(e);
 }
 
+/* No earlier release knew what store/process_ends.h adds to the rows. */
+static struct store_process *old_rows_make(const struct conclusion_run *run)
+{
+    struct store_process *process = xmemdup(run->process, run->processes * sizeof *process);
+    for (struct store_process *p = process; p < process + run->processes; p++) {
+        p->status = p->is_unwaited ? -1 : p->status;
+        p->is_unwaited = p->has_ended_early = p->has_ended_late = false;
+    }
+    return process;
+}
+
 static void old_release_alias(struct conclusion *c, const struct conclusion_run *run, unsigned as_then)
 {
-    const struct conclusion_run unobserved = {run->store, run->process, run->processes, NULL};
+    struct store_process *process = old_rows_make(run);
+    const struct conclusion_run unobserved = {run->store, process, run->processes, NULL};
+    const bool is_latest = as_then == CONCLUSION_OLD_ENDS;
+    as_then |= CONCLUSION_OLD_ENDS | (is_latest ? 0 : CONCLUSION_OLD_OUTPUT);
+
     struct conclusion old;
-    if (read_held(&old, &unobserved, as_then | CONCLUSION_OLD_OUTPUT, NULL)) {
+    bool is_read = read_held(&old, &unobserved, as_then, NULL);
+    if (is_read && is_latest && crash_extend(&old, &unobserved, 0)) { /* That release blamed another process. */
+        conclusion_fini(&old);
+        is_read = read_held(&old, &unobserved, as_then, NULL);
+    }
+    if (is_read) {
         failed_tests_conclude(&old, &unobserved);
         failed_tests_alias(c, &old);
+        crash_aliases_weaken(c, &old);
     }
     conclusion_fini(&old);
+    free(process);
 }
 
 /* Lists of known failures hold the fingerprints of earlier releases. Those may have chosen another frame, and may have
  * named a failure after the test's cleanup, or after a stall that has no link to it. Their probes saw no applies. */
 static void old_releases_alias(struct conclusion *c, const struct conclusion_run *run)
 {
+    if (crash_may_be_new(c, run))
+        old_release_alias(c, run, CONCLUSION_OLD_ENDS);
     const bool has_mistakes = c->model->findings || c->model->breaks;
     const bool has_probes = derived_any(run->store) || c->hint.has_delivery_marks;
     if (has_mistakes && c->verdict.record.evidence.applies && has_probes && !c->verdict.promise)

@@ -231,6 +231,7 @@ static struct conclusion *alone_make(const struct conclusion *c, const struct co
     alone->crash_site = (struct crash_site){0};
     *alone->aliases = *alone->weak_aliases = '\0';
     crash_take(alone, run, p);
+    alone->failure.crash.process = trace_is_crash(alone->crash_status) ? p->number : 0;
     if (WIFEXITED(alone->crash_status) && !alone->item)
         *alone->said = '\0'; /* Its last words may be any line of its log. */
     if (!alone->item && c->failure.outranked && c->failure.outranked->process == p->number)
@@ -310,6 +311,43 @@ static void failpoint_name_keep(struct conclusion *c, const struct conclusion_ru
     fingerprint_alias_add(c, &alone->verdict.fingerprint);
     fingerprint_aliases_join(&c->verdict.fingerprint, c->weak_aliases, &alone->verdict.fingerprint, "");
     free(alone);
+}
+
+/* ---- deaths that version 0.2.0 missed ---- */
+
+bool crash_may_be_new(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct failure_endings *endings = &c->failure.endings;
+    if (!c->verdict.fingerprint.algorithm)
+        return false;
+    for (size_t i = 0; i < run->processes; i++) {
+        const struct store_process *p = &run->process[i];
+        const struct death *d = &endings->conduct[i].death;
+        const bool may_matter = !d->hidden_status || (p->has_ended_early && !store_process_is_helper(p));
+        const bool is_judged_by_order = d->is_unplanned && p->has_ended_early;
+        if ((p->is_unwaited && may_matter) || is_judged_by_order || d->is_late || d->has_given_up)
+            return true;
+    }
+    return endings->begins_with_node;
+}
+
+void crash_aliases_weaken(struct conclusion *c, const struct conclusion *old)
+{
+    struct verdict *v = &c->verdict;
+    const struct verdict_fingerprint *was = &old->verdict.fingerprint;
+    const bool is_named_by_death = v->claims.failure == CLAIM_CRASH || (c->crash_site.process && may_rename(c));
+    if (!is_named_by_death || !was->algorithm || text_is(was->value, v->fingerprint.value))
+        return;
+    if (old->crashed && c->crashed && old->crashed->number == c->crashed->number)
+        return;
+
+    text_copy(c->aliases, c->weak_aliases, sizeof c->weak_aliases);
+    for (struct failed_test *t = v->other; !old->crashed && t < v->other + v->others; t++) {
+        if (!*t->crash)
+            continue;
+        fingerprint_aliases_join(&t->fingerprint, t->aliases, was, "");
+        fingerprint_aliases_join(&t->fingerprint, t->weak_aliases, was, "");
+    }
 }
 
 void crash_conclude(struct conclusion *c, const struct conclusion_run *run)

@@ -16,6 +16,11 @@ bool crash_is_after_moment(const struct conclusion *c, const struct conclusion_r
 /* The index of a server of a service that exited unasked while it was serving; -1: none did. */
 long crash_find_quit(const struct conclusion *c, const struct conclusion_run *run);
 
+/* Whether version 0.2.0 may have judged the ends of the processes differently. */
+bool crash_may_be_new(const struct conclusion *c, const struct conclusion_run *run);
+/* If that release missed the run's crash, its fingerprint fits any crash. So the aliases become weak. */
+void crash_aliases_weaken(struct conclusion *c, const struct conclusion *old);
+
 #define CRASHES_MOST 16
 
 struct crashes {

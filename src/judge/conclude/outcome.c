@@ -166,7 +166,7 @@ static bool is_noted_death(const struct conclusion *c, const struct store_proces
 static void former_simulated_name_keep(struct conclusion *c, const struct conclusion_run *run)
 {
     struct failure_endings unseen = {xcalloc(run->processes + 1, sizeof *unseen.status),
-                                     xcalloc(run->processes + 1, sizeof *unseen.sent), NULL, true};
+                                     xcalloc(run->processes + 1, sizeof *unseen.sent), NULL, true, false};
     for (size_t i = 0; i < run->processes; i++) {
         unseen.status[i] = run->process[i].status;
         unseen.sent[i] = c->failure.endings.sent[i] & (UINT64_C(1) << (SIGKILL - 1)); /* Faults were seen. */
@@ -198,13 +198,13 @@ static void former_names_keep(struct conclusion *c, const struct conclusion_run 
     if (has_missed_crash(c, run))
         return;
     /* Earlier releases took any signal for a request to end, and so missed the exits of Go programs. */
-    former_name_keep(c, run, (struct failure_endings){endings->status, endings->sent, endings->conduct, true});
+    former_name_keep(c, run, (struct failure_endings){endings->status, endings->sent, endings->conduct, true, false});
     if (workload_is_present(&c->failure.workload))
         return;
     if (store_fact(run->store, "seed", NULL, 0))
         former_simulated_name_keep(c, run);
     /* Earlier releases knew no excuses. */
-    former_name_keep(c, run, (struct failure_endings){endings->status, endings->sent, NULL, true});
+    former_name_keep(c, run, (struct failure_endings){endings->status, endings->sent, NULL, true, false});
 }
 
 /* A stall changes nothing for a broken promise, so only a reader needs it. A failed set-up is not judged,

@@ -241,7 +241,9 @@ static bool hangs_collect(struct search *s, struct drd_error *e)
                 (is_reporter && s->wants_reporter) || (s->wants_nodes && !store_process_is_helper(p));
             if (!looks_at_all && !is_wanted)
                 continue;
-            if (has_streams && !is_reporter && !was_alive(s, i))
+            const bool died_before_hang =
+                s->has_hung && p == s->c->crashed && !store_process_is_helper(p) && !s->is_asleep;
+            if (has_streams && (died_before_hang || (!is_reporter && !was_alive(s, i))))
                 continue;
             if (!hang_add(s, p, has_streams, e))
                 return false;

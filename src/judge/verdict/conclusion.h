@@ -36,6 +36,7 @@ enum conclusion_part {
     CONCLUSION_STEPS = 1 << 16,            /* verdict.steps, even if nothing failed */
     CONCLUSION_NO_ALIASES = 1 << 17,       /* no fingerprint will be matched, so the run is not read for aliases */
     CONCLUSION_NO_LEAD = 1 << 18,          /* the nodes' data are compared only for --states: see states_lead_is_due */
+    CONCLUSION_OLD_ENDS = 1 << 19,         /* FAILURE_OLD_ENDS: for aliases */
 };
 
 /* What is judged. All of it stays the caller's, and has to outlive the conclusion. */

@@ -29,9 +29,10 @@ static bool died(int status, bool red)
 }
 
 /* The programs of a cluster: its members, and what was given a name. The recorded command fails in ways of its own. */
-static bool counts(const struct store_process *p, bool member)
+static bool counts(const struct failure_endings *n, const struct store_process *p, bool member)
 {
-    return member || (p->number > 1 && p->node[0] && !strchr(p->node, '#'));
+    const bool may_be_node = p->number > 1 || (p->number && n->begins_with_node);
+    return member || (may_be_node && p->node[0] && !strchr(p->node, '#'));
 }
 
 /* It was to die so; or it was asked to end, and its exit code is the answer. SIGKILL asks nobody: it was meant for what
@@ -75,43 +76,54 @@ static bool same_node(const struct store_process *a, const struct store_process 
 }
 
 /* The node itself, and not what it runs: nothing above it has its name but what it was before an exec. */
-static bool is_node(const struct store_process *process, size_t count, const struct store_process *p)
+static bool is_node(const struct failure_endings *n, const struct store_process *process, size_t count,
+                    const struct store_process *p)
 {
-    if (p->number < 2 || !p->node[0] || strchr(p->node, '#'))
+    if (!counts(n, p, false))
         return false;
     for (size_t i = 0; i < count; i++) {
         if (process[i].number == p->parent && same_node(&process[i], p))
-            return p->same_pid && is_node(process, i, &process[i]); /* who is above comes before */
+            return p->same_pid && is_node(n, process, i, &process[i]); /* who is above comes before */
     }
     return true;
 }
 
 /* The tools in a node's start script die of SIGPIPE and the like all the time. A server listens, or else its shell
  * passes its death on. */
-static bool has_died_unplanned(const struct failure_endings *n, const struct store_process *process, size_t count,
-                               bool is_member, size_t which)
+static bool is_server(const struct failure_endings *n, const struct store_process *process, size_t count,
+                      bool is_member, size_t which)
 {
-    const struct death *d = n->conduct && !n->excuses_any_signal ? &n->conduct[which].death : NULL;
-    if (!d || !d->is_unplanned)
-        return false;
-    if (is_member || d->listens || is_node(process, count, &process[which]))
+    const struct death *d = &n->conduct[which].death;
+    if (is_member || d->listens || is_node(n, process, count, &process[which]))
         return true;
     const int passed_on = W_EXITCODE(SHELL_SIGNALLED + WTERMSIG(n->status[which]), 0);
     const size_t shell = d->reaper ? (size_t)(d->reaper - process) : which;
-    return is_node(process, count, &process[shell]) &&
+    return is_node(n, process, count, &process[shell]) &&
            (n->status[shell] == passed_on || n->status[shell] == n->status[which]);
 }
 
 bool ends_is_crash(const struct failure_endings *n, const struct store_process *process, size_t count,
                    const bool *member, size_t which, enum ends_exits exits)
 {
-    if (!counts(&process[which], member[which]) || is_excused(n, which))
+    if (!counts(n, &process[which], member[which]) || is_excused(n, which))
         return false;
     if (exits == EXITS_OF_PANICS && n->conduct && n->conduct[which].has_panicked)
         return true;
-    if (has_died_unplanned(n, process, count, member[which], which))
+
+    const struct death *d = n->conduct && !n->excuses_any_signal ? &n->conduct[which].death : NULL;
+    if (d && d->is_unplanned && is_server(n, process, count, member[which], which))
         return true;
-    return died(n->status[which], exits == EXITS_OF_MEMBERS && member[which]) && !asked(n, which);
+    const bool has_given_up = d && d->has_given_up && is_server(n, process, count, member[which], which);
+    return died(n->status[which], exits == EXITS_OF_MEMBERS && (member[which] || has_given_up)) && !asked(n, which);
+}
+
+bool ends_is_notable(const struct failure_endings *n, const struct store_process *process, size_t count,
+                     const bool *member, size_t which)
+{
+    const struct death *d = &n->conduct[which].death;
+    const bool has_died = trace_is_crash(n->status[which]) || d->is_unplanned || d->is_uncaught;
+    const bool is_unasked = d->is_late || (has_died && !is_excused(n, which) && !asked(n, which));
+    return is_unasked && is_server(n, process, count, member[which], which);
 }
 
 static long first_crash(const struct failure_endings *n, const struct store_process *process, size_t count,
@@ -148,7 +160,7 @@ long ends_left(const struct failure_endings *n, const struct store_process *proc
         const bool was_stopped = n->conduct && n->conduct[i].stopped && WIFEXITED(status);
         if (ends_obeys_operator(n, i))
             continue;
-        if (is_early && is_node(process, count, p) && !was_stopped && !asked(n, i))
+        if (is_early && is_node(n, process, count, p) && !was_stopped && !asked(n, i))
             first = (long)i;
     }
     return first;
@@ -161,7 +173,7 @@ long ends_quit(const struct failure_endings *n, const struct store_process *proc
     for (size_t i = 0; i < count; i++) {
         const struct store_process *p = &process[i];
         const struct failure_conduct *conduct = &n->conduct[i];
-        const bool has_served = counts(p, false) && conduct->death.listens && conduct->death.has_accepted;
+        const bool has_served = counts(n, p, false) && conduct->death.listens && conduct->death.has_accepted;
         const bool has_exited = n->status[i] != -1 && WIFEXITED(n->status[i]) && p->end > from && p->end < until;
         const bool has_excuse =
             conduct->excuse && !(conduct->death.raised & stops && conduct->excuse == EXCUSE_STOPPED);

@@ -16,6 +16,9 @@ enum ends_exits { EXITS_NONE, EXITS_OF_PANICS, EXITS_OF_MEMBERS };
 /* Whether a node died although neither DRD nor the test killed it. */
 bool ends_is_crash(const struct failure_endings *n, const struct store_process *process, size_t count,
                    const bool *member, size_t which, enum ends_exits exits);
+/* Whether a server died in a way that its user wants to know of, even if that is no failure of the run. */
+bool ends_is_notable(const struct failure_endings *n, const struct store_process *process, size_t count,
+                     const bool *member, size_t which);
 /* A process that died although nobody recorded killed it: of `count` processes the index of the first, by its end. -1:
  * none. member[i]: it ran a member of the cluster. `red`: nonzero exit codes count. */
 long ends_crash(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member,

@@ -233,7 +233,9 @@ void details_choose(struct failure *f, struct said *w, const struct endings *n)
     size_t count;
     struct said_failure *found = said_failures(w, &count, &f->more);
     conduct_see_failures(n, found, count);
-    if (!f->failed && !f->crash.process && !n->has_workload && !n->is_live)
+    deaths_see_failures(n, f, found, count);
+    const bool has_death = f->crash.process || deaths_have_panic(n);
+    if (!f->failed && !has_death && !n->has_workload && !n->is_live)
         return;
 
     panics_list(f, found, count);

@@ -67,8 +67,6 @@ static void see_signal(struct endings *n, size_t sender, int64_t pid, int64_t si
     }
 }
 
-#define SLACK_NS 20000000u /* time stamps of two streams may be apart this far */
-
 static bool lived(const struct store_process *p, uint64_t time)
 {
     return p->start <= time + SLACK_NS && (!p->end || p->end + SLACK_NS >= time);
@@ -146,7 +144,7 @@ static void tell_command(const struct endings *n, struct store *s, struct failur
 {
     char text[16] = "";
     struct failure_ending *c = &f->command;
-    const struct store_process *first = NULL, *p = failure_command(s, n->process, n->count, &first);
+    const struct store_process *first = NULL, *p = failure_command(s, n->process, n->count, n->is_as_before, &first);
     if (p) {
         c->process = p->number;
         c->event = last_event(p);
@@ -171,27 +169,11 @@ static void tell_command(const struct endings *n, struct store *s, struct failur
     }
 }
 
-static void tell_crash(const struct endings *n, struct failure *f)
-{
-    const struct store_process *first = NULL;
-    f->crash = (struct failure_ending){.process = 0};
-    for (size_t i = 0; i < n->count; i++) {
-        const struct store_process *p = &n->process[i];
-        bool was_sent = trace_is_crash(n->status[i]) && (n->sent[i] >> (WTERMSIG(n->status[i]) - 1) & 1);
-        if (trace_is_crash(n->status[i]) && !was_sent && (!first || p->end < first->end))
-            first = p;
-    }
-    if (first)
-        f->crash = (struct failure_ending){FAILURE_END_SIGNAL, WTERMSIG(n->status[first - n->process]), first->number,
-                                           last_event(first)};
-}
-
 void endings_tell(const struct endings *n, struct store *s, struct failure *f)
 {
     tell_command(n, s, f);
     tell_duration(s, f);
-    tell_crash(n, f);
-    deaths_classify(n, s, &f->command);
+    deaths_classify(n, s, f);
 }
 
 bool endings_are_calm(const struct endings *n, struct store *s)

@@ -1,5 +1,6 @@
 #include "failure/internal.h"
 
+#include "failure/command.h"
 #include "failure/go_source.h"
 #include "failure/java_dumpers.h"
 #include "failure/printed.h"
@@ -127,7 +128,7 @@ static bool read_items(struct failure *f, struct store *s, struct endings *n, in
         w->owners.is_old = f->former & FAILURE_OLD_OWNERS;
         w->choice.is_old = f->former & FAILURE_OLD_CHOICE;
         w->output.is_old = f->former & FAILURE_OLD_OUTPUT;
-        w->go.is_old = f->former != 0;
+        w->go.is_old = f->former & ~(unsigned)FAILURE_OLD_ENDS;
     }
     n->signs = xcalloc(n->count + 1, sizeof *n->signs);
     f->item = malloc(FAILURE_ITEMS * sizeof *f->item); /* each is written when it is added */
@@ -174,25 +175,25 @@ static bool has_node_error(const struct endings *n)
     return false;
 }
 
-/* Nobody asks for the words of a run that passed and where no process crashed. */
+/* Nobody asks for the words of a run that passed, unless a process crashed or a node exited with an error. */
 static bool read_run(struct failure *f, struct store *s, struct endings *n, const struct workload_log *workload,
                      struct drd_error *e)
 {
     n->has_workload = workload_is_present(workload);
     n->is_live = store_fact(s, LIVE_COPY_FACT, NULL, 0);
-    if (workload->broken || workload_is_unchecked(workload) || (n->has_workload && has_node_error(n)))
+    if (workload->broken || workload_is_unchecked(workload) || has_node_error(n))
         return read_said(f, s, n, e);
 
     const bool is_calm = endings_are_calm(n, s);
     endings_tell(n, s, f);
-    if (is_calm) /* Process 0 has the faults, which may excuse a node. */
-        return !n->count || n->process[0].number || !has_node_error(n) || read_endings(s, n, 0, e);
+    if (is_calm)
+        return true;
     if (!f->failed) {
         for (size_t i = 0; i < n->count; i++)
             if (!read_endings(s, n, i, e))
                 return false;
         endings_tell(n, s, f);
-        if (!f->crash.process && !((n->has_workload || n->is_live) && has_node_error(n)))
+        if (!f->crash.process && !has_node_error(n))
             return true;
     }
     return read_said(f, s, n, e);
@@ -224,9 +225,11 @@ bool failure_read_by(struct failure *f, struct store *s, const struct store_proc
     struct endings n;
     *f = (struct failure){.former = former};
     bool good = endings_init(&n, process, count) || error_set(e, DRD_EXIT_FATAL, "out of memory");
+    n.is_as_before = former & FAILURE_OLD_ENDS;
+    n.begins_with_node = !n.is_as_before && failure_begins_with_node(s, process, count);
     struct workload_log workload = {0};
     good = good && workload_log_read(&workload, s, process, count, e) && read_run(f, s, &n, &workload, e);
-    f->endings = (struct failure_endings){n.status, n.sent, n.conduct, former & FAILURE_OLD_CHOICE};
+    f->endings = (struct failure_endings){n.status, n.sent, n.conduct, former & FAILURE_OLD_CHOICE, n.begins_with_node};
     f->workload = workload;
     if (!good) {
         failure_fini(f);

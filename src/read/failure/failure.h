@@ -132,10 +132,11 @@ struct failure_conduct {
 
 /* How the processes ended, each at its place in the list that was given. */
 struct failure_endings {
-    int *status;                     /* as waitpid(2) gives it, also where only a wait shows it; -1: not known */
+    int *status;                     /* as waitpid(2) gives it; -1: not known, or hidden by deaths.c */
     uint64_t *sent;                  /* signals that others sent to it, a bit each: 1 << (signal - 1) */
     struct failure_conduct *conduct; /* NULL: none is known, as in earlier releases */
     bool excuses_any_signal;         /* Any signal counts as a request to stop, as in earlier releases. */
+    bool begins_with_node;           /* Process 1 is a node of --node, and not the command. */
 };
 
 /* To find the fingerprints that earlier releases gave. */
@@ -143,7 +144,8 @@ enum failure_former {
     FAILURE_OLD_OWNERS = 1,   /* They classified frames differently. */
     FAILURE_OLD_CHOICE = 2,   /* They took an error that a server survived, or the end of a Go dump, for the failure. */
     FAILURE_OLD_OUTPUT = 4,   /* They missed output that the kernel copied, and blamed a Go test for a later panic. */
-    FAILURE_OLD_GO_LINES = 8, /* They did not follow the helpers of Go tests. The other flags imply this one. */
+    FAILURE_OLD_GO_LINES = 8, /* They did not follow the helpers of Go tests. The flags above imply this one. */
+    FAILURE_OLD_ENDS = 16,    /* They had other rules in deaths.c, and took the first node of --node for the command. */
 };
 
 /* What SIGTERM or SIGINT from outside has ended. */

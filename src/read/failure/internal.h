@@ -11,7 +11,8 @@
 #include "results/lines.h"
 #include "results/match.h"
 
-#define SIGNALLED 128 /* and the signal: how a shell says that a command was killed */
+#define SIGNALLED 128      /* and the signal: how a shell says that a command was killed */
+#define SLACK_NS 20000000u /* time stamps of two streams may be apart this far */
 
 /* ending.c: how the command and the processes ended. It sees every event of every process first. */
 struct endings {
@@ -22,6 +23,8 @@ struct endings {
     struct failure_conduct *conduct;
     bool has_operator;
     bool has_workload;
+    bool is_as_before;        /* FAILURE_OLD_ENDS */
+    bool begins_with_node;    /* as in struct failure_endings */
     bool is_live;             /* The command is still being recorded. */
     struct step_signs *signs; /* of each process, while the output is read */
 };

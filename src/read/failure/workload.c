@@ -203,7 +203,7 @@ bool workload_log_read(struct workload_log *log, struct store *s, const struct s
         return false;
     }
 
-    late_promises_drop(log, s, failure_command(s, process, count, NULL));
+    late_promises_drop(log, s, failure_command(s, process, count, false, NULL));
     log->ready = first_of(log, WORKLOAD_READY);
     log->broken = first_of(log, WORKLOAD_BROKEN);
     log->unchecked = first_of(log, WORKLOAD_UNCHECKED);

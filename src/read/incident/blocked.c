@@ -539,7 +539,7 @@ static void process_finish(struct collector *c, struct store *s, const struct st
     const struct life *life = state->life;
     const bool has_next_program = life->main != p && life->main->same_pid && !p->forked;
     const bool is_gone = state->has_exited || life->is_faulted || (life->is_replaced && !life->signal.number);
-    if (is_gone || has_next_program || trace_is_crash(state->status))
+    if (is_gone || has_next_program || collector_has_died(c, p))
         return;
 
     struct process_calls *calls = state->calls;

@@ -155,6 +155,8 @@ const struct store_process *collector_process(const struct collector *c, uint32_
 struct process_state *collector_state(const struct collector *c, const struct store_process *p);
 bool collector_is_server(const struct collector *c, const struct store_process *p);  /* accepts NULL */
 bool collector_is_command(const struct collector *c, const struct store_process *p); /* also after an execve */
+/* Whether a signal that the test did not send has ended it. All events must have been seen. */
+bool collector_has_died(const struct collector *c, const struct store_process *p);
 bool collector_is_gone(const struct collector *c, const struct store_process *p, uint64_t time);
 /* Another process that holds the lock or the other end of the descriptor. NULL: there is none. */
 const struct store_process *collector_holder(const struct collector *c, const struct store_process *p,

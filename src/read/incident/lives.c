@@ -32,6 +32,20 @@ bool collector_is_command(const struct collector *c, const struct store_process 
     return p && p->number && !p->parent;
 }
 
+/* These signals end a process at its last event. */
+static bool is_own_signal(int status)
+{
+    return trace_is_crash(status) || status == SIGPIPE;
+}
+
+bool collector_has_died(const struct collector *c, const struct store_process *p)
+{
+    const struct process_state *state = collector_state(c, p);
+    const bool is_killed = state->status != -1 && WIFSIGNALED(state->status);
+    const bool may_be_asked = state->life->signal.number || c->unaddressed_count;
+    return is_own_signal(state->status) || (is_killed && p->has_ended_early && !may_be_asked);
+}
+
 /* The `end` of a process that was killed while it waited is the time of its last event, so `end` alone proves nothing.
  */
 bool collector_is_gone(const struct collector *c, const struct store_process *p, uint64_t time)
@@ -40,7 +54,7 @@ bool collector_is_gone(const struct collector *c, const struct store_process *p,
     const struct life *life = state->life;
     if (state->has_exited || life->is_faulted || life->is_replaced || life->signal.number == SIGKILL)
         return true;
-    return p->end && p->end <= time && (life->signal.number || trace_is_crash(state->status));
+    return p->end && p->end <= time && (life->signal.number || is_own_signal(state->status));
 }
 
 /* A holder that the test killed afterwards is still the best answer. */
@@ -84,6 +98,8 @@ void lives_init(struct collector *c)
             life->main = p;
         }
         c->state[i] = (struct process_state){.life = life, .status = p->status};
+        if (p->is_unwaited && p->has_ended_late) /* It ran for as long as the command did. */
+            c->state[i].status = -1;
     }
     map_fini(&by_name);
 }
@@ -273,11 +289,11 @@ static void add_end(struct collector *c, struct life *life, uint64_t end)
     find_unaddressed(c, life, status);
 
     /* Without a signal, a process that never exited was ended by the recorder, after the command. */
-    const bool is_own =
-        collector_state(c, p)->is_reaped || (status != -1 && (WIFEXITED(status) || trace_is_crash(status)));
+    const bool has_died = collector_has_died(c, p);
+    const bool is_own = collector_state(c, p)->is_reaped || (status != -1 && WIFEXITED(status)) || has_died;
     const uint64_t restart = next_start(c, life);
     const bool was_seen = life->is_replaced || collector_state(c, p)->has_exited || collector_state(c, p)->is_reaped ||
-                          trace_is_crash(status); /* else it ended after the reading stopped */
+                          has_died; /* else it ended after the reading stopped */
     if (!life->signal.number && !(was_seen && (is_own || life->is_replaced)) && !was_stopped_early(p, status, end))
         return;
 

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "record/cut.h"
+#include "record/ends.h"
 #include "record/identity.h"
 #include "util/monotonic.h"
 
@@ -174,7 +175,7 @@ static bool close_facts(struct lanes *l, struct run_summary *out, struct drd_err
     judge_missed(l);
     strangers_look(&l->strangers, l->spool, &l->missing, true);
     executed_join(&l->executed, &l->libraries);
-    if (!put_missing(l, e) || !executed_keep(&l->executed, s, e))
+    if (!put_missing(l, e) || !ends_keep(l, e) || !executed_keep(&l->executed, s, e))
         return false;
     return (out->complete || store_fact_set(s, "incomplete", out->incomplete, e)) && finish_fact_time(s, "ended", e) &&
            store_fact_set(s, "spool", "", e) && store_fact_set(s, "state", out->complete ? "complete" : "incomplete", e);

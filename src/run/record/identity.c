@@ -43,6 +43,21 @@ uint64_t identity_began(pid_t pid)
     return ticks * (SECOND / (uint64_t)sysconf(_SC_CLK_TCK)) + 1; /* never 0 */
 }
 
+/* proc_pid_stat(5). The main thread alone is a zombie too, after pthread_exit. */
+int identity_zombie_status(pid_t pid)
+{
+    enum { FIELD_STATE = 3, FIELD_THREADS = 20, FIELD_STATUS = 52 };
+    char text[2048];
+    const char *field = pid && read_file(pid, "stat", text, sizeof text) ? strrchr(text, ')') : NULL;
+    for (int number = FIELD_STATE; field && (field = strchr(field + 1, ' ')); number++) {
+        if ((number == FIELD_STATE && field[1] != 'Z') || (number == FIELD_THREADS && atoi(field) > 1))
+            return -1;
+        if (number == FIELD_STATUS)
+            return atoi(field);
+    }
+    return -1;
+}
+
 bool identity_is_traced(pid_t pid)
 {
     static const char label[] = "\nTracerPid:";

@@ -19,5 +19,7 @@ bool identity_signal(const struct spool_process *slot, int signo, int value);
  */
 uint64_t identity_began(pid_t pid);
 bool identity_is_traced(pid_t pid);
+/* As waitpid(2) will give it; 0 if the kernel hides it from this user. -1: the process is no zombie. */
+int identity_zombie_status(pid_t pid);
 
 #endif

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "record/containers.h"
+#include "record/ends.h"
 #include "record/zeros.h"
 #include "trace/numbers.h"
 
@@ -30,6 +31,7 @@ void lanes_fini(struct lanes *l)
         repeated_fini(&l->lane[i].repeated);
     }
     free(l->whole.data);
+    free(l->had_ended);
     naming_fini(&l->naming);
     missing_fini(&l->missing);
     strangers_fini(&l->strangers);
@@ -143,8 +145,9 @@ static void note_wait(struct lanes *l, const struct lane *parent, const struct t
         }
         if (lane->row.pid == pid && lane->row.node && spool_state(l->spool, i) != SPOOL_EXECED &&
             slot->pid_namespace == space) {
-            if (lane->row.status == -1)
+            if (lane->row.status == -1 || lane->is_unwaited)
                 lane->changed = true, lane->row.status = status;
+            lane->is_unwaited = false;
             return;
         }
     }
@@ -431,8 +434,14 @@ bool lane_finish(struct lanes *l, uint32_t process, const char *reason, struct d
         cut_off(lane, reason);
     else if (lane->phase == LANE_ACTIVE)
         lane->row.complete = true;
-    if (killed && slot->killed & SPOOL_KILL_SENT && lane->row.status == -1)
+    if (killed && !l->spool->run->simulated && process && lane->row.status == -1) {
+        lane->row.status = ends_status_find(l, process);
+        lane->is_unwaited = lane->row.status != -1;
+    }
+    if (killed && slot->killed & SPOOL_KILL_SENT && (lane->row.status == -1 || lane->row.status == SIGKILL)) {
         lane->row.status = SIGKILL;
+        lane->is_unwaited = false;
+    }
     if (killed && l->spool->run->simulated && lane->row.status == -1 && slot->status > 0)
         lane->row.status = slot->status;
     lane->phase = LANE_DONE;

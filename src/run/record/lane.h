@@ -37,6 +37,7 @@ struct lane {
     pid_t here;                 /* its number in the recorder's PID namespace; 0: unknown */
     bool changed;               /* row differs from what is stored */
     bool is_missed;             /* its program never reported, and is over */
+    bool is_unwaited;           /* row.status is from record/ends.h */
 };
 
 /* How a process ended that nobody has adopted yet. */
@@ -64,6 +65,7 @@ struct lanes {
     struct executed_list libraries; /* by whoever drains */
     struct lane_tell told[LANE_TELLS];
     size_t tells;
+    bool *had_ended;            /* by process number, at ends_mark; NULL before */
 };
 
 bool lanes_init(struct lanes *l, struct store *store, struct spool *spool, struct drd_error *e);

@@ -23,12 +23,14 @@
 #include "record/containers.h"
 #include "record/control.h"
 #include "record/cut.h"
+#include "record/ends.h"
 #include "record/faults.h"
 #include "record/identity.h"
 #include "record/inside.h"
 #include "record/launch.h"
 #include "record/pace.h"
 #include "record/worker.h"
+#include "store/hosts.h"
 #include "store/live.h"
 #include "store/mask.h"
 #include "store/own_probes.h"
@@ -299,6 +301,7 @@ static void note_statuses(struct recorder *r)
                 lane->row.status = r->child[i].status;
                 lane->changed = true;
             }
+            lane->is_unwaited = false;
             break;
         }
 }
@@ -535,6 +538,14 @@ static bool is_child(const struct recorder *r, int pid)
     return false;
 }
 
+/* From now on, a death may follow from the end of the command or from the recorder's own signals. */
+static void stop_begin(struct recorder *r)
+{
+    lanes_take(r);
+    ends_mark(&r->lanes);
+    lanes_leave(r);
+}
+
 /* All that is recorded, also what the recorder did not start: a script that hangs leaves its nodes to nobody. */
 static void terminate_all(struct recorder *r)
 {
@@ -617,6 +628,7 @@ static void stage_step(struct recorder *r)
     uint64_t now = uv_hrtime();
     deadlines_postpone(r, now);
     if (r->timeout_at && now > r->timeout_at && !r->timed_out && r->stage == STAGE_RUNNING) {
+        stop_begin(r);
         if (!r->has_asked_jvms && jvms_dump(r)) {
             r->timeout_at = now + DUMP_TIME;
         } else {
@@ -630,6 +642,7 @@ static void stage_step(struct recorder *r)
         if (late && !r->killed)
             kill_all(r);
         if (r->command ? !r->command->running && !world_lives(r) : !nodes_run(r) && !world_lives(r)) {
+            stop_begin(r);
             /* A shell as the entry point passes no signal on to its server. The recorder may not have seen the server yet,
              * so it signals its whole PID namespace, which ends with it in any case. */
             if (r->is_init)
@@ -762,6 +775,7 @@ static void on_signal(uv_poll_t *handle, int status, int events)
         kill_all(r); /* asked twice */
         return;
     }
+    stop_begin(r);
     r->signal = (int)info.ssi_signo;
     r->deadline = uv_hrtime() + STOP_TIME;
     if (r->options->world) { /* what happens on this machine is no signal in the world */
@@ -1009,6 +1023,20 @@ static int exit_code(const struct recorder *r)
     return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
+/* Readers take process 1 for the command, but the nodes of --node start before it. */
+static bool command_note(const struct recorder *r, struct drd_error *e)
+{
+    for (uint32_t i = 1; r->command && r->children > 1 && !r->options->world && i < r->lanes.count; i++) {
+        const struct store_process *row = &r->lanes.lane[i].row;
+        char text[TEXT_MAX];
+        if (!row->node || row->parent || row->pid != r->command->pid)
+            continue;
+        text_number(i, text, sizeof text);
+        return store_fact_set(r->store, HOST_COMMAND_FACT, text, e);
+    }
+    return true;
+}
+
 static bool close_run(struct recorder *r, struct recorder_result *result, struct drd_error *e)
 {
     char text[32];
@@ -1019,7 +1047,7 @@ static bool close_run(struct recorder *r, struct recorder_result *result, struct
     note_statuses(r);
     snprintf(text, sizeof text, "%d", result->exit_code);
     if (!finish_run(&r->lanes, lane_alive, "it was still running when the recorded command ended", &result->summary, e) ||
-        !store_fact_set(r->store, "exit_status", text, e))
+        !store_fact_set(r->store, "exit_status", text, e) || !command_note(r, e))
         return false;
     if (r->options->parent && !commit_settle(r->store, r->options->parent, r->options->files, e))
         return false;

@@ -20,6 +20,7 @@
 #include "store/missing.h"
 #include "store/pack.h"
 #include "store/passed.h"
+#include "store/process_ends.h"
 #include "verdict/moment.h"
 #include "waits/waits.h"
 
@@ -28,6 +29,7 @@ static const char *const bare[] = {
     "started", "ended", "host", "kernel", "drd_version", "exit_status", "unrecorded", "incomplete", "addresses", "spool", "state",
     FAILURE_STOP_FACT, LIVE_COPY_FACT, "cut_short", "world_end", "world_end_ns",
     "recover_within", "probes", GENERIC_FACT, STATE_FACT, JOIN_FACT, MOMENT_FACT, LINKS_FACT, HOST_COMMAND_FACT, PASSED_WITH_FAILED_TEST,
+    UNWAITED_FACT, SURVIVORS_FACT,
 };
 
 static bool copy_facts(struct store *run, struct store *out, const struct redact_key *key, struct drd_error *e)
