@@ -56,6 +56,7 @@ GROUP_delve="delve"
 GROUP_dpkg="dpkg-dev file"
 GROUP_dqlite="libdqlite-dev"
 GROUP_e2fsprogs="e2fsprogs" # a file system that can be frozen
+GROUP_erlang="erlang-base"
 GROUP_etcd="etcd-server etcd-client" # starts a server, which the tests leave alone: `service etcd stop` ends it
 GROUP_etcd_go="golang-go golang-etcd-server-dev"
 GROUP_exports="tshark graphviz xxd" # read what drd export writes
@@ -94,8 +95,8 @@ GROUP_script_checkers="pyflakes3 black shellcheck"
 GROUP_typescript="node-typescript"
 
 # A quick test may not need these groups. They bring a service, a shell, or a large toolchain or application.
-GROUPS_LONG_ONLY="browser cargo delve e2fsprogs etcd etcd_go exports go gotestsum hashicorp java lintian maven nats network node
-    protoc rust shells"
+GROUPS_LONG_ONLY="browser cargo delve e2fsprogs erlang etcd etcd_go exports go gotestsum hashicorp java lintian maven nats network
+    node protoc rust shells"
 
 groups_all() {
     set | sed -n 's/^GROUP_\([a-z0-9_]*\)=.*/\1/p'

@@ -30,6 +30,7 @@ SIGNS = {
     "delve": r"command -v dlv",
     "dpkg": r"\bcpack\b",
     "e2fsprogs": r"\bmkfs|\bmke2fs",
+    "erlang": r"\b(erlc|escript)\b",
     "etcd": r"command -v etcd|\betcdctl\b|--server etcd",
     "etcd_go": r"go\.etcd\.io/etcd",
     "exports": r"\btshark\b",

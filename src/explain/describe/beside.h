@@ -89,6 +89,9 @@ void diagnostic_add_outage(struct diagnostic *d,
                            const struct verdict *v);               /* beside a violation or a crash as the title */
 void stalls_json(const struct stalls *all, struct json_writer *j); /* the key "stalls" of an open object */
 
+/* thread.c: a line for each thread that an exception has ended, unless that is the subject. */
+void threads_aside(struct diagnostic *d, const struct verdict *v);
+
 /* violation.c */
 void violation_aside(struct diagnostic *d, const struct verdict *v); /* its one line below another subject */
 void diagnostic_add_doubt(struct diagnostic *d, const struct verdict *v);

@@ -172,9 +172,11 @@ static void crash_notes_describe(struct diagnostic *d, const struct account *a)
 {
     const struct failure_item *item = a->item;
     const bool is_by_other = account_is_telling(a) && *item->message && item->process != placed_crash(a)->number;
+    /* The title of a test's crash has no message. GoogleTest catches no exception of another thread. */
+    const bool is_quoted = is_by_other || (item && item->kind == FAILURE_EXCEPTION && *item->message);
     if (item && *item->test)
-        diagnostic_note(d, NOTE_HARM, "%s failed%s%s", item->test, is_by_other ? ": " : "",
-                        is_by_other ? item->message : "");
+        diagnostic_note(d, NOTE_HARM, "%s failed%s%s", item->test, is_quoted ? ": " : "",
+                        is_quoted ? item->message : "");
     else if (is_by_other)
         diagnostic_note(d, NOTE_HARM, "the command failed: %s", item->message);
     if (a->is_at_site && !a->frame->line)

@@ -54,7 +54,7 @@ void death_aside(struct diagnostic *d, const struct verdict *v)
 {
     char text[DIAGNOSTIC_TEXT];
     death_text(v->account, text);
-    diagnostic_note(d, NOTE_ASIDE, "%s", text);
+    diagnostic_note(d, NOTE_ENDED, "%s", text);
 }
 
 const struct describer death_describer = {

@@ -173,9 +173,9 @@ static void fact_json(const struct diagnostic_fact *f, struct json_writer *j)
 void diagnostic_json(const struct diagnostic *d, struct json_writer *j)
 {
     static const char *const kinds[NOTE_KINDS] = {
-        [NOTE_HARM] = "harm",     [NOTE_UNSEEN] = "detail",     [NOTE_PROOF] = "evidence", [NOTE_EVIDENCE] = "evidence",
-        [NOTE_RULE] = "rule",     [NOTE_POSSIBLE] = "possible", [NOTE_HELP] = "help",      [NOTE_ASIDE] = "detail",
-        [NOTE_DETAIL] = "detail", [NOTE_NEXT] = "help",
+        [NOTE_HARM] = "harm",    [NOTE_UNSEEN] = "detail",     [NOTE_PROOF] = "evidence", [NOTE_EVIDENCE] = "evidence",
+        [NOTE_RULE] = "rule",    [NOTE_POSSIBLE] = "possible", [NOTE_HELP] = "help",      [NOTE_ENDED] = "detail",
+        [NOTE_ASIDE] = "detail", [NOTE_DETAIL] = "detail",     [NOTE_NEXT] = "help",
     };
     jw_put_object(j, "diagnostic");
     jw_put_string(j, "level", diagnostic_level(d));

@@ -61,6 +61,7 @@ enum diagnostic_note_kind {
     NOTE_RULE,     /* "rule:" what Raft requires */
     NOTE_POSSIBLE, /* "possible:" it has a link to the subject, but is not shown to be its cause */
     NOTE_HELP,     /* "help:" what makes the test pass */
+    NOTE_ENDED,    /* "also:" a thread or a process that died; no section repeats it, so it may take several rows */
     NOTE_ASIDE,    /* "also:" another defect of the run, which has no link to the subject */
     NOTE_DETAIL,   /* "note:" */
     NOTE_NEXT,     /* "next:" a next step that is no command; it stays almost as long */

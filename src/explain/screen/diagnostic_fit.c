@@ -171,11 +171,12 @@ static bool least_drop(struct diagnostic *d)
 {
     return note_drop(d, NOTE_DETAIL, 1) || note_drop(d, NOTE_POSSIBLE, 2) || logs_make_room(d) || logs_drop(d) ||
            tighten(d) || context_place_drop(d) || note_drop(d, NOTE_EVIDENCE, 3) || note_drop(d, NOTE_HELP, 1) ||
-           note_drop(d, NOTE_POSSIBLE, 1) || note_drop(d, NOTE_DETAIL, 0) || note_drop(d, NOTE_HARM, 2) ||
-           note_drop(d, NOTE_EVIDENCE, 1) || last_place_drop(d, 3) || context_line_drop(d) ||
-           note_drop(d, NOTE_RULE, 0) || note_drop(d, NOTE_POSSIBLE, 0) || last_place_drop(d, 1) ||
-           note_drop(d, NOTE_HELP, 0) || note_drop(d, NOTE_PROOF, 2) || note_drop(d, NOTE_ASIDE, 1) ||
-           note_drop(d, NOTE_HARM, 1) || note_drop(d, NOTE_NEXT, 0) || note_drop(d, NOTE_UNSEEN, 0);
+           note_drop(d, NOTE_ENDED, 1) || note_drop(d, NOTE_POSSIBLE, 1) || note_drop(d, NOTE_DETAIL, 0) ||
+           note_drop(d, NOTE_HARM, 2) || note_drop(d, NOTE_EVIDENCE, 1) || last_place_drop(d, 3) ||
+           context_line_drop(d) || note_drop(d, NOTE_RULE, 0) || note_drop(d, NOTE_POSSIBLE, 0) ||
+           last_place_drop(d, 1) || note_drop(d, NOTE_HELP, 0) || note_drop(d, NOTE_PROOF, 2) ||
+           note_drop(d, NOTE_ASIDE, 1) || note_drop(d, NOTE_HARM, 1) || note_drop(d, NOTE_NEXT, 0) ||
+           note_drop(d, NOTE_UNSEEN, 0) || note_drop(d, NOTE_ENDED, 0);
 }
 
 void diagnostic_fit(struct diagnostic *d)

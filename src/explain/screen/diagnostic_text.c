@@ -34,7 +34,8 @@ const char *diagnostic_prefix(const struct diagnostic *d, enum diagnostic_note_k
     static const char *const prefixes[NOTE_KINDS] = {
         [NOTE_HARM] = "",      [NOTE_UNSEEN] = "",           [NOTE_PROOF] = "proved",
         [NOTE_RULE] = "rule",  [NOTE_POSSIBLE] = "possible", [NOTE_HELP] = "help",
-        [NOTE_ASIDE] = "also", [NOTE_DETAIL] = "note",       [NOTE_NEXT] = "next"};
+        [NOTE_ENDED] = "also", [NOTE_ASIDE] = "also",        [NOTE_DETAIL] = "note",
+        [NOTE_NEXT] = "next"};
     if (kind != NOTE_EVIDENCE)
         return prefixes[kind];
     return claim_evidence_id(d->evidence == CLAIM_PROVED ? CLAIM_PROVED : CLAIM_SEEN);

@@ -8,6 +8,7 @@
 #include "account/diagnosis.h"
 #include "account/exit_groups.h"
 #include "account/panics.h"
+#include "failure/threads.h"
 #include "log/problem.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -178,6 +179,52 @@ static void other_tests_find(struct account *a, const struct conclusion_run *run
     }
 }
 
+/* ---- threads ---- */
+
+/* Java's main thread, or a thread that Rust's main thread has joined, takes its process with it. */
+static bool is_end_of_process(const struct failure *f, const struct failure_conduct *conduct,
+                              const struct failure_thread *t)
+{
+    for (const struct failure_item *item = f->item; conduct->has_panicked && item < f->item + f->items; item++) {
+        if (item->process == t->item.process)
+            return item->event == t->item.event;
+    }
+    return false;
+}
+
+static bool is_thread_notable(const struct account *a, const struct conclusion *c, const struct conclusion_run *run,
+                              const struct failure_thread *t)
+{
+    const struct store_process *p = store_process_find(run->process, run->processes, t->item.process);
+    const struct failure_conduct *conduct = &c->failure.endings.conduct[p - run->process];
+    const bool is_in_teardown = t->time > c->progress.until || (conduct->stopped && t->time >= conduct->stopped);
+    if (is_in_teardown || is_end_of_process(&c->failure, conduct, t))
+        return false;
+
+    /* A server may have a thread for each request, which logs its error and ends. */
+    if (t->report == THREAD_LOGGED && (!a->failed || store_process_is_helper(p)))
+        return false;
+    for (size_t i = 0; i < a->threads; i++) {
+        if (text_is(a->thread[i]->item.message, t->item.message))
+            return false;
+    }
+    return true;
+}
+
+/* Exceptions that nobody caught come first. */
+static void threads_find(struct account *a, struct conclusion *c, const struct conclusion_run *run)
+{
+    struct failure *f = &c->failure;
+    failure_threads_find(f, run->store, run->process, run->processes);
+    for (int wants_logged = 0; wants_logged <= 1; wants_logged++) {
+        for (const struct failure_thread *t = f->thread; t < f->thread + f->threads; t++) {
+            const bool is_wanted = (t->report == THREAD_LOGGED) == wants_logged && a->threads < ACCOUNT_THREADS;
+            if (is_wanted && is_thread_notable(a, c, run, t))
+                a->thread[a->threads++] = t;
+        }
+    }
+}
+
 /* ---- all ---- */
 
 /* The node that died first is the subject, also if only a later one printed an error message. */
@@ -321,6 +368,8 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
     a->failed = c->failure.failed || c->crashed;
     a->is_stuck = *c->world_end;
     a->site = c->crash_site.process ? &c->crash_site : NULL;
+    if (wanted & CONCLUSION_ACCOUNT)
+        threads_find(a, c, run);
     a->actions = past_actions_read(c, run);
     a->death = death_find(c, run, a->failed);
     if (!a->failed)

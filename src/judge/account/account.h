@@ -15,6 +15,7 @@
 #include "util/json.h"
 #include "waits/panics.h"
 
+#define ACCOUNT_THREADS 2
 #define ACCOUNT_FRAMES 6
 #define ACCOUNT_ANSWERS 3
 
@@ -116,6 +117,8 @@ struct account {
     size_t other_exits;              /* that `ending` leaves out */
     struct account_test *other_test; /* owned: the other tests that failed */
     size_t other_tests;
+    const struct failure_thread *thread[ACCOUNT_THREADS]; /* that an exception ended; also if nothing failed */
+    size_t threads;
     const struct incident *disk_error; /* a server's first; may be NULL */
     char disk_event[96];
     struct account_panic *panic; /* owned */

@@ -6,6 +6,7 @@
 #include "clues/clues.h"
 #include "conclude/reproduce.h"
 #include "conclude/states.h"
+#include "failure/threads.h"
 #include "hang/hang.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
@@ -107,6 +108,15 @@ bool clue_claim(const struct verdict *v, struct claim *out)
     (void)out;
     const bool has_cause = v->clues && reasons_have_line(&v->clues->section[CLUE_CAUSE]);
     return has_cause && verdict_has_failed(v) && !follows_crash(v, v->clues->section[CLUE_CAUSE].item->at.time);
+}
+
+bool thread_claim(const struct verdict *v, struct claim *out)
+{
+    if (!v->account->threads || verdict_has_failed(v))
+        return false;
+    const struct failure_item *item = &v->account->thread[0]->item;
+    event_name(store_process_find(v->process, v->processes, item->process), item->event, out->stop, sizeof out->stop);
+    return true;
 }
 
 bool slow_claim(const struct verdict *v, struct claim *out)

@@ -20,6 +20,7 @@ bool leak_claim(const struct verdict *v, struct claim *out);
 bool operation_claim(const struct verdict *v, struct claim *out);
 bool race_claim(const struct verdict *v, struct claim *out);
 bool reruns_claim(const struct verdict *v, struct claim *out);
+bool thread_claim(const struct verdict *v, struct claim *out);
 bool stall_claim(const struct verdict *v, struct claim *out);
 bool clue_claim(const struct verdict *v, struct claim *out);
 bool slow_claim(const struct verdict *v, struct claim *out);

@@ -155,6 +155,7 @@ static const struct cause_row {
     {CLAIM_SLOW, OF_PROGRESS, slow_claim},
     {CLAIM_EXIT, OF_PROGRESS, exit_claim},
     {CLAIM_UNCHECKED, OF_ANY_FAILURE, unchecked_last_claim},
+    {CLAIM_THREAD, OF_ANY_FAILURE, thread_claim},
 };
 
 /* A workload's faults make nodes stall and bend rules all the time, which explains few of its promises. */

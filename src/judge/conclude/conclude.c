@@ -462,7 +462,7 @@ static void old_release_alias(struct conclusion *c, const struct conclusion_run 
  * named a failure after the test's cleanup, or after a stall that has no link to it. Their probes saw no applies. */
 static void old_releases_alias(struct conclusion *c, const struct conclusion_run *run)
 {
-    if (crash_may_be_new(c, run))
+    if (crash_may_be_new(c, run) || (c->failure.has_changed_words && c->verdict.fingerprint.algorithm))
         old_release_alias(c, run, CONCLUSION_OLD_ENDS);
     const bool has_mistakes = c->model->findings || c->model->breaks;
     const bool has_probes = derived_any(run->store) || c->hint.has_delivery_marks;

@@ -523,15 +523,30 @@ void failed_tests_separate(struct conclusion *c)
     }
 }
 
+/* A release that could not read a runtime's report used a part of it, or a line that every such crash prints. */
+static bool was_vaguer(const struct conclusion *c, const struct verdict_fingerprint *own,
+                       const struct verdict_fingerprint *old)
+{
+    return c->failure.has_changed_words && !c->verdict.finding && !text_is(own->value, old->value);
+}
+
 void failed_tests_alias(struct conclusion *c, const struct conclusion *old)
 {
     struct verdict *v = &c->verdict;
     const struct verdict *was = &old->verdict;
     fingerprint_aliases_join(&v->fingerprint, c->aliases, &was->fingerprint, old->aliases);
-    for (struct failed_test *t = v->other; t < v->other + v->others; t++)
-        for (const struct failed_test *o = was->other; o < was->other + was->others; o++)
-            if (is_same_message(t->item, o->item) && !t->is_further)
-                fingerprint_aliases_join(&t->fingerprint, t->aliases, &o->fingerprint, o->aliases);
+    if (was_vaguer(c, &v->fingerprint, &was->fingerprint))
+        fingerprint_aliases_join(&v->fingerprint, c->weak_aliases, &was->fingerprint, old->aliases);
+    for (struct failed_test *t = v->other; t < v->other + v->others; t++) {
+        for (const struct failed_test *o = was->other; o < was->other + was->others; o++) {
+            const bool is_same_crash = *t->crash && text_is(t->event, o->event);
+            if (!is_same_crash && (!is_same_message(t->item, o->item) || t->is_further))
+                continue;
+            fingerprint_aliases_join(&t->fingerprint, t->aliases, &o->fingerprint, o->aliases);
+            if (was_vaguer(c, &t->fingerprint, &o->fingerprint))
+                fingerprint_aliases_join(&t->fingerprint, t->weak_aliases, &o->fingerprint, o->aliases);
+        }
+    }
     failed_tests_separate(c);
 }
 

@@ -23,12 +23,13 @@
 /* --- crash --- */
 
 /* A test program that holds nodes exits with an error if a check fails, or if a test hangs. */
-static bool reports_failed_check(const struct conclusion *c, const struct store_process *p)
+static bool reports_failed_check(const struct conclusion *c, const struct store_process *p, int status)
 {
     for (size_t i = 0; i < c->failure.items; i++) {
         const struct failure_item *item = &c->failure.item[i];
         const bool is_check = *item->test && (item->kind == FAILURE_ASSERTION || item->kind == FAILURE_RUNNER);
-        if (item->process == p->number && (is_check || failure_is_go_timeout(item)))
+        const bool is_caught = failure_is_caught_by_runner(item, status);
+        if (item->process == p->number && (is_check || is_caught || failure_is_go_timeout(item)))
             return true;
     }
     return false;
@@ -85,7 +86,7 @@ static void node_crash_find(struct conclusion *c, const struct conclusion_run *r
 {
     bool *member = conclusion_members(c, run->process, run->processes);
     for (size_t i = 0; i < run->processes; i++) {
-        if (!member[i] || !reports_failed_check(c, &run->process[i]))
+        if (!member[i] || !reports_failed_check(c, &run->process[i], c->failure.endings.status[i]))
             continue;
         if (!c->test_holds_nodes)
             former_crash_name_keep(c, run, member);

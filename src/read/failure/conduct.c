@@ -11,6 +11,7 @@
 #define REMOVAL_TO_EXIT (10 * SECOND)
 #define GO_PANIC_STATUS 2
 #define RUST_PANIC_STATUS 101
+#define ESCRIPT_STATUS 127
 
 static void excuse_raise(const struct endings *n, size_t which, enum failure_excuse excuse)
 {
@@ -75,23 +76,40 @@ void conduct_see(struct endings *n, size_t which, const struct trace_event *even
         excuse_raise(n, which, EXCUSE_REMOVED);
 }
 
-/* A server may log a panic or an exception that it has caught. Its exit status tells the two apart. */
-static bool is_fatal(const struct failure_item *item, int status, enum failure_excuse excuse)
+/* Go does not catch the panic of a test: the whole program dies of it. */
+bool failure_is_caught_by_runner(const struct failure_item *item, int status)
 {
+    if (!*item->test || item->has_test_by_thread || status == -1 || !WIFEXITED(status))
+        return false;
+    return item->kind == FAILURE_EXCEPTION || (item->kind == FAILURE_PANIC && WEXITSTATUS(status) == RUST_PANIC_STATUS);
+}
+
+/* A server may log a panic or an exception that it has caught. Its exit status tells the two apart. */
+static bool is_fatal(const struct endings *n, size_t which, const struct said_failure *f)
+{
+    const struct failure_item *item = &f->item;
+    const int status = n->status[which];
     if (status == -1 || !WIFEXITED(status))
+        return false;
+    if (failure_is_caught_by_runner(item, status) && !n->is_as_before)
         return false;
     if (item->kind == FAILURE_PANIC || item->kind == FAILURE_ABORT)
         return WEXITSTATUS(status) == GO_PANIC_STATUS || WEXITSTATUS(status) == RUST_PANIC_STATUS;
-    return item->kind == FAILURE_EXCEPTION && WEXITSTATUS(status) == 1 && !excuse;
+    if (n->conduct[which].excuse)
+        return false;
+    if (n->is_as_before)
+        return item->kind == FAILURE_EXCEPTION && WEXITSTATUS(status) == 1;
+
+    const bool is_thrown_assertion = item->kind == FAILURE_ASSERTION && f->has_frames && !*item->test;
+    const bool is_runtime_status = WEXITSTATUS(status) == 1 || WEXITSTATUS(status) == ESCRIPT_STATUS;
+    return (item->kind == FAILURE_EXCEPTION || is_thrown_assertion) && is_runtime_status;
 }
 
 void conduct_see_failures(const struct endings *n, const struct said_failure *found, size_t count)
 {
     for (const struct said_failure *f = found; f < found + count; f++) {
         const struct store_process *p = f->weight ? store_process_find(n->process, n->count, f->item.process) : NULL;
-        if (!p)
-            continue;
-        struct failure_conduct *conduct = &n->conduct[p - n->process];
-        conduct->has_panicked |= is_fatal(&f->item, n->status[p - n->process], conduct->excuse);
+        if (p && is_fatal(n, (size_t)(p - n->process), f))
+            n->conduct[p - n->process].has_panicked = true;
     }
 }

@@ -224,7 +224,9 @@ void deaths_classify(const struct endings *n, struct store *s, struct failure *f
 static bool has_uncaught(const struct endings *n, size_t which, const struct said_failure *found, size_t count)
 {
     for (const struct said_failure *f = found; n->conduct[which].has_panicked && f < found + count; f++) {
-        const bool is_exception = f->item.kind == FAILURE_EXCEPTION && (f->item.line || f->has_frames);
+        const bool is_thrown = f->item.kind == FAILURE_EXCEPTION || f->item.kind == FAILURE_ASSERTION;
+        const bool has_format = f->item.kind == FAILURE_EXCEPTION && (f->item.line || f->weight >= WEIGHT_RUNTIME);
+        const bool is_exception = has_format || (is_thrown && f->has_frames);
         const bool is_by_runtime = is_exception || f->item.kind == FAILURE_PANIC || f->item.kind == FAILURE_ABORT;
         if (f->weight && f->item.process == n->process[which].number && is_by_runtime)
             return true;

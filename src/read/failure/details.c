@@ -226,12 +226,18 @@ void details_after(struct said *w, struct voice *v, const char *line)
         own_check_place(v, line);
     if (has_begun && v->open->item.kind == FAILURE_PANIC)
         panic_begin(v->open, line);
+    threads_see_heading(v, line);
+    runtimes_see_node(w, v, line);
 }
 
 void details_choose(struct failure *f, struct said *w, const struct endings *n)
 {
     size_t count;
     struct said_failure *found = said_failures(w, &count, &f->more);
+    f->has_changed_words |= w->words.has_changed;
+    f->thread = w->thread;
+    f->threads = w->threads;
+    w->thread = NULL;
     conduct_see_failures(n, found, count);
     deaths_see_failures(n, f, found, count);
     const bool has_death = f->crash.process || deaths_have_panic(n);

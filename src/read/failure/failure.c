@@ -9,6 +9,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -128,6 +129,7 @@ static bool read_items(struct failure *f, struct store *s, struct endings *n, in
         w->owners.is_old = f->former & FAILURE_OLD_OWNERS;
         w->choice.is_old = f->former & FAILURE_OLD_CHOICE;
         w->output.is_old = f->former & FAILURE_OLD_OUTPUT;
+        w->words.is_old = f->former & FAILURE_OLD_ENDS;
         w->go.is_old = f->former & ~(unsigned)FAILURE_OLD_ENDS;
     }
     n->signs = xcalloc(n->count + 1, sizeof *n->signs);
@@ -246,6 +248,20 @@ bool failure_read_by(struct failure *f, struct store *s, const struct store_proc
     return true;
 }
 
+void failure_read_threads(struct failure *f, struct store *s, const struct store_process *process, size_t count)
+{
+    assert(!f->item && !f->thread);
+    struct endings n;
+    struct failure read = {0};
+    if (endings_init(&n, process, count) && read_items(&read, s, &n, 0, NULL)) {
+        f->thread = read.thread;
+        f->threads = read.threads;
+        read.thread = NULL;
+    }
+    read.endings = (struct failure_endings){.status = n.status, .sent = n.sent, .conduct = n.conduct};
+    failure_fini(&read);
+}
+
 bool failure_read(struct failure *f, struct store *s, const struct store_process *process, size_t count,
                   struct drd_error *e)
 {
@@ -301,6 +317,7 @@ void failure_fini(struct failure *f)
     free(f->race);
     free(f->leak);
     free(f->panic);
+    free(f->thread);
     free(f->endings.status);
     free(f->endings.sent);
     free(f->endings.conduct);

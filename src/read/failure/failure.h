@@ -68,17 +68,18 @@ struct failure_stack {
 /* One failure. Texts are UTF-8 without control characters, "" where there is none. */
 struct failure_item {
     enum failure_kind kind;
-    char test[256];         /* as its runner calls it: "TestIsolation/serializable", "tests/test_cas.py::test_swap" */
-    char message[512];      /* "too many peers: 3" */
-    char whole[PHRASE_MAX]; /* if `message` is cut, the phrase of the whole message; else "" */
-    char file[256];         /* as it was printed: "cluster_test.go" */
-    unsigned line;          /* 0: not known */
-    char function[128];     /* the program's own frame there, as printed or by the stack */
-    uint32_t process;       /* who wrote the message ... */
-    uint64_t event;         /* ... and its event: sequence number in the stream of `process` */
-    unsigned race, panic;   /* 1 + its index in failure.race or failure.panic; 0: it is none */
-    uint32_t mark;          /* of its line, as source/check_mark.h sets it; 0: none */
-    uint32_t former_mark;   /* as earlier releases made it, if that differs; else 0 */
+    char test[256];          /* as its runner calls it: "TestIsolation/serializable", "tests/test_cas.py::test_swap" */
+    char message[512];       /* "too many peers: 3" */
+    char whole[PHRASE_MAX];  /* if `message` is cut, the phrase of the whole message; else "" */
+    char file[256];          /* as it was printed: "cluster_test.go" */
+    unsigned line;           /* 0: not known */
+    char function[128];      /* the program's own frame there, as printed or by the stack */
+    uint32_t process;        /* who wrote the message ... */
+    uint64_t event;          /* ... and its event: sequence number in the stream of `process` */
+    unsigned race, panic;    /* 1 + its index in failure.race or failure.panic; 0: it is none */
+    uint32_t mark;           /* of its line, as source/check_mark.h sets it; 0: none */
+    uint32_t former_mark;    /* as earlier releases made it, if that differs; else 0 */
+    bool has_test_by_thread; /* `test` is only the name of a Rust thread: no runner has reported it. */
     struct failure_stack stack;
 };
 
@@ -190,6 +191,8 @@ struct failure {
     size_t leaks;
     struct failure_panic *panic; /* in the order in which they were printed */
     size_t panics;
+    struct failure_thread *thread; /* failure/threads.h */
+    size_t threads;
     struct failure_endings endings;
     enum failure_stop stop;
     struct failure_event stopped; /* STOP_SERVERS, or merged: the signal that began the shutdown; all 0 if unknown */
@@ -199,6 +202,7 @@ struct failure {
     bool has_changed_owners; /* Earlier releases classified some frame differently. */
     bool has_changed_choice; /* They may have chosen other items. */
     bool has_changed_output; /* FAILURE_OLD_OUTPUT may give other items. */
+    bool has_changed_words;  /* Release 0.2.0 may have read a runtime's report differently. */
 };
 
 /* Find it in what the processes of a run wrote. Reads all their output, in constant memory. `process` is the
@@ -223,6 +227,8 @@ bool failure_panic_is(const struct failure_panic *panic, uint32_t tid, const cha
 bool failure_names_leak(const char *text);
 /* Whether the program was built by `go test`. */
 bool failure_is_go_test(const struct store_process *p);
+/* Whether a runner caught the item's exception or Rust panic, reported a failed test, and exited with `status`. */
+bool failure_is_caught_by_runner(const struct failure_item *item, int status);
 /* Whether the item is the panic with which -test.timeout ends a Go test program. */
 bool failure_is_go_timeout(const struct failure_item *item);
 /* Stores in a new run what failure_read takes from this machine, so that every machine finds the same failure. */

@@ -9,9 +9,8 @@
 #include "failure/frames.h"
 #include "failure/node_list.h"
 
-#define JOINED_MOST 220  /* bytes of a message to which more is added */
-#define WEIGHT_TEST 20   /* the name of a test that failed, and nothing more */
-#define WEIGHT_THROWN 84 /* an exception whose stack is shown */
+#define JOINED_MOST 220 /* bytes of a message to which more is added */
+#define WEIGHT_TEST 20  /* the name of a test that failed, and nothing more */
 #define WEIGHT_IN_TEST 88
 #define HEADING_LINES 4      /* what a line with ':' at its end announces is not farther away ... */
 #define ANNOUNCED_LINES 40   /* ... and the lines that differ not farther than this */
@@ -145,6 +144,7 @@ struct said_failure *found_begin(struct said *w, struct voice *v, enum failure_k
     char cause[sizeof v->open->item.message] = "";
     if (v->is_cause && v->open) {
         memcpy(cause, v->open->item.message, sizeof cause);
+        v->ends_thread |= v->open->ends_thread; /* Python prints the cause first. */
         found_forget(w, v->open);
     }
     v->is_cause = false;
@@ -152,9 +152,14 @@ struct said_failure *found_begin(struct said *w, struct voice *v, enum failure_k
     v->open = f;
     v->told = 0;
     v->heading = 0;
+    const bool ends_thread = v->ends_thread;
+    v->ends_thread = false;
     if (!f)
         return NULL;
     *f = (struct said_failure){.weight = weight, .time = w->from.time, .order = ++w->order, .from = &w->from};
+    f->ends_thread = ends_thread;
+    if (ends_thread)
+        memcpy(f->thread, v->thread, sizeof f->thread);
     f->item.kind = kind;
     f->item.process = w->from.process;
     f->item.event = w->from.event;
@@ -164,6 +169,7 @@ struct said_failure *found_begin(struct said *w, struct voice *v, enum failure_k
     if (*cause)
         found_join(v, ", caused by ", cause, strlen(cause));
     const char *test = v->test[0] ? v->test : v->failed;
+    f->item.has_test_by_thread = kind == FAILURE_PANIC && names_test(v, kind, &m->test);
     if (names_test(v, kind, &m->test))
         found_text(f->item.test, sizeof f->item.test, m->test.at, m->test.length);
     else
@@ -359,7 +365,10 @@ void found_passed(struct said *w, const char *test, size_t length)
 {
     for (size_t i = 0; i < w->founds; i++) {
         struct said_failure *f = &w->found[i];
-        if (f->weight && !f->is_final && f->item.process == w->from.process && is_of(f->item.test, test, length))
+        if (!f->weight || f->item.process != w->from.process)
+            continue;
+        f->is_collected |= is_of(f->thread, test, length); /* #[should_panic] ends the test's thread on purpose. */
+        if (!f->is_final && is_of(f->item.test, test, length))
             found_forget(w, f);
     }
 }
@@ -375,8 +384,10 @@ void found_failed(struct said *w, struct voice *v, const struct match *m, bool i
         if (!f->weight || f->item.process != w->from.process)
             continue;
         const bool may_pass = strlen(f->item.test) > length && go_line_is_doubtful(w, f); /* as a subtest */
-        if (is_of(f->item.test, test, length) && !may_pass)
-            return; /* its failure is known */
+        if (is_of(f->item.test, test, length) && !may_pass) {                             /* its failure is known */
+            f->item.has_test_by_thread = false;
+            return;
+        }
         bool is_orphan = !f->item.test[0] && f->weight >= 70 && f->item.kind != FAILURE_RUNNER;
         if (is_orphan && is_end)
             found_text(f->item.test, sizeof f->item.test, test, length);

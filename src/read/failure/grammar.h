@@ -25,6 +25,8 @@ enum grammar_state {
     IN_CUNIT,
     IN_DOCTEST,
     IN_DOTNET,
+    IN_ERLANG_EXIT,
+    IN_ESCRIPT,
     IN_EUNIT,
     IN_FAILURES, /* of pytest */
     IN_FLAKY,    /* a list of tests that passed on a retry */
@@ -50,6 +52,7 @@ enum grammar_state {
     IN_MESSAGE, /* the next line is the message */
     IN_MINITEST,
     IN_NODE_SPEC,
+    IN_NODE_VALUE,
     IN_NUMBERED, /* "1) name": mocha, RSpec, ExUnit, JUnit 4, PHPUnit, Jasmine */
     IN_PYTHON_EXAMPLE,
     IN_PYTHON_VALUES,
@@ -101,6 +104,9 @@ enum grammar_action {
     DO_FINAL = 1 << 21,    /* the failure stands if the test passes later, as with go test -count */
     DO_ONE_WORD = 1 << 22, /* only if the test's name has no blank: else the program prints a title of its own */
     DO_GO_ERROR = 1 << 23, /* the last line of a Go test began an error, whatever its source says */
+    DO_WHAT = 1 << 24,     /* the text is what() of the C++ exception whose type was printed */
+    DO_ERLANG = 1 << 25,   /* the message is an Erlang term, which may hold a stack */
+    DO_NEW = 1 << 26,      /* release 0.2.0 did not have this row, so its fingerprints are made without it */
 };
 
 #define WEIGHT_GO_LINE 85

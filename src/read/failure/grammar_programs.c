@@ -61,6 +61,7 @@ const struct grammar_row grammar_programs[] = {
 
     /* C++ */
     {IN_ANY, "{terminate called after throwing an instance of '%A'}", DO_FIND, IN_TERMINATE, EXCEPTION, 80},
+    {IN_TERMINATE, " what(): {%A}", DO_NEW | DO_WHAT, IN_ANY, 0, 0},
     {IN_TERMINATE, " what(): {%A}", DO_REPLACE, IN_ANY, 0, 0},
     {IN_ANY, "{terminate called %A}", DO_FIND, IN_ANY, ABORT, 80},
     {IN_ANY, "libc++abi: terminating %A uncaught exception of type {%A}", DO_FIND, IN_ANY, EXCEPTION, 80},
@@ -98,7 +99,7 @@ const struct grammar_row grammar_programs[] = {
     {IN_ANY, "==%N== {%A are definitely lost} in %A", DO_FIND, IN_ANY, SANITIZER, 85},
     {IN_ANY, "==%N== {Process terminating with default action of signal %A}", DO_FIND, IN_ANY, ABORT, 80},
 
-    /* Java's virtual machine, V8, CPython, Ruby, Perl, Erlang, Elixir, Lua, PHP, .NET, OCaml, Zig, Swift */
+    /* Java's virtual machine, V8, CPython, Ruby, Perl, Elixir, Lua, PHP, .NET, OCaml, Zig, Swift */
     {IN_ANY, "# A fatal error has been detected by the Java Runtime Environment:", 0, IN_JVM_FATAL, 0, 0},
     {IN_ANY, "# There is {insufficient memory for the Java Runtime Environment%A}", DO_FIND, IN_ANY, ABORT, 85},
     {IN_JVM_FATAL, "# {SIG%A} at %A", DO_FIND, IN_ANY, ABORT, 85},
@@ -108,6 +109,10 @@ const struct grammar_row grammar_programs[] = {
     {IN_ANY, "{Error: Could not find or load main class %A}", DO_FIND, IN_ANY, EXCEPTION, 80},
     {IN_ANY, "{FATAL ERROR: %A}", DO_FIND, IN_ANY, ABORT, 85},
     {IN_ANY, "Node.js v%A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "%AUnhandledPromiseRejection: %A. {The promise rejected with the reason \"%A\"}.%A", DO_NEW | DO_FIND,
+     IN_ANY, EXCEPTION, 84},
+    {IN_NODE_VALUE, " {%A}", DO_GO_ON | DO_ONCE, IN_NODE_VALUE, 0, 0},
+    {IN_NODE_VALUE, "{%}}", DO_GO_ON | DO_ONCE, IN_ANY, 0, 0},
     {IN_ANY, "%F:%L: %WWarning: %A", DO_NOTHING, IN_PYTHON_WARNING, 0, 0},
     {IN_PYTHON_WARNING, " %A", DO_NOTHING, IN_ANY, 0, 0}, /* its line */
     {IN_ANY, "ResourceWarning: %A", DO_NOTHING, IN_ANY, 0, 0},
@@ -115,7 +120,6 @@ const struct grammar_row grammar_programs[] = {
     {IN_ANY, "{Timeout (%A)!}", DO_FIND, IN_ANY, ABORT, 85}, /* of faulthandler: where it stood is below */
     {IN_ANY, "%F:%L:in %f: {%A (%W)}", DO_FIND, IN_ANY, EXCEPTION, 78},
     {IN_ANY, "{%A} at %F line %L.", DO_FIND, IN_ANY, EXCEPTION, 60},
-    {IN_ANY, "escript: exception {%A}", DO_FIND, IN_ANY, EXCEPTION, 78},
     {IN_ANY, "** (%W) {%A}", DO_FIND, IN_ANY, EXCEPTION, 78},
     {IN_ANY, "lua%A: %F:%L: {%A}", DO_FIND, IN_ANY, EXCEPTION, 78},
     {IN_ANY, "PHP Fatal error: Uncaught {%A} in %P:%L", DO_FIND, IN_ANY, EXCEPTION, 82},
@@ -126,6 +130,29 @@ const struct grammar_row grammar_programs[] = {
     {IN_ANY, "%F:%L: Fatal error: {%A}", DO_FIND, IN_ANY, PANIC, 85},
     {IN_ANY, "{Fatal error: %A}", DO_FIND, IN_ANY, ABORT, 78},
     {IN_ANY, "%A{Out of memory: Killed process %N (%W)}%A", DO_FIND, IN_ANY, ABORT, 80},
+
+    /* Erlang. Before OTP 26, standard output has the whole term, and standard error a copy without files and lines. */
+    {IN_ANY, "%{\"init terminating in do_boot\",{%A}%}", DO_NEW | DO_FIND | DO_ERLANG, IN_ANY, EXCEPTION, 85},
+    {IN_ANY, "init terminating in do_boot ({%A})", DO_NEW | DO_FIND | DO_ERLANG, IN_ANY, EXCEPTION, 84},
+    {IN_ANY, "Runtime terminating during boot ({%A})", DO_NEW | DO_FIND | DO_ERLANG, IN_ANY, EXCEPTION, 84},
+    {IN_ANY, "%{\"Kernel pid terminated\",%W,\"{%A}\"%}", DO_NEW | DO_FIND | DO_ERLANG, IN_ANY, EXCEPTION, 85},
+    {IN_ANY, "Kernel pid terminated (%W) (\"{%A}\")", DO_NEW | DO_FIND | DO_ERLANG, IN_ANY, EXCEPTION, 84},
+    {IN_ANY, "Kernel pid terminated (%W) ({%A})", DO_NEW | DO_FIND | DO_ERLANG, IN_ANY, EXCEPTION, 84},
+    {IN_ANY, "init terminating in do_boot ({%A}", DO_NEW | DO_FIND | DO_ERLANG, IN_ANY, EXCEPTION, 84}, /* cut off */
+    {IN_ANY, "Runtime terminating during boot ({%A}", DO_NEW | DO_FIND | DO_ERLANG, IN_ANY, EXCEPTION, 84},
+    {IN_ANY, "Kernel pid terminated (%W) ({%A}", DO_NEW | DO_FIND | DO_ERLANG, IN_ANY, EXCEPTION, 84},
+    {IN_ANY, "Error! Failed to eval: %A", DO_NEW | DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "Crash dump is being written to: %A", DO_NEW | DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "Error in process %A with exit value:", DO_NEW, IN_ERLANG_EXIT, 0, 0},
+    {IN_ERLANG_EXIT, "{%A}", DO_FIND | DO_ERLANG, IN_ANY, EXCEPTION, 9}, /* The node continues. */
+    {IN_ANY, "escript: exception {%A}", DO_FIND, IN_ESCRIPT, EXCEPTION, 78},
+    {IN_ESCRIPT, " in %A erl_eval:%A", DO_NEW, IN_ESCRIPT, 0, 0},
+    {IN_ESCRIPT, " in %A escript:%A", DO_NEW, IN_ESCRIPT, 0, 0},
+    {IN_ESCRIPT, " in function %f (%F, line %L)", DO_NEW | DO_ADD, IN_ESCRIPT, 0, 0},
+    {IN_ESCRIPT, " in call from %f (%F, line %L)", DO_NEW | DO_ADD, IN_ESCRIPT, 0, 0},
+    {IN_ESCRIPT, " in call from %A", DO_NEW, IN_ESCRIPT, 0, 0},
+    {IN_ESCRIPT, " called as %A", DO_NEW, IN_ESCRIPT, 0, 0},
+    {IN_ESCRIPT, " {%A}", DO_NEW | DO_GO_ON | DO_ONCE, IN_ESCRIPT, 0, 0}, /* a long value, or a built-in function */
 
     {IN_ANY, "During handling of the above exception%A", DO_CHAIN, IN_ANY, 0, 0},
     {IN_ANY, "The above exception was the direct cause%A", DO_CHAIN, IN_ANY, 0, 0},

@@ -118,6 +118,7 @@ const struct grammar_row grammar_tests[] = {
     /* cargo test, cargo nextest */
     {IN_ANY, "---- %T stdout ----", DO_RUN | DO_FAIL, IN_ANY, 0, 0},
     {IN_ANY, "---- %T stderr ----", DO_RUN | DO_FAIL, IN_ANY, 0, 0},
+    {IN_ANY, "test %T - should panic ... ok", DO_NEW | DO_PASS, IN_ANY, 0, 0},
     {IN_ANY, "test %T ... ok", DO_PASS, IN_ANY, 0, 0},
     {IN_ANY, "test %T - should panic ... FAILED", DO_FAIL, IN_ANY, 0, 0},
     {IN_ANY, "test %T ... FAILED", DO_FAIL, IN_ANY, 0, 0},

@@ -73,8 +73,10 @@ bool choose_same_test(const char *a, const char *b);
 
 /* ---- said.c, found.c ---- */
 
-#define WEIGHT_CAUGHT 9 /* an exception in a log: the program went on */
-#define WEIGHT_TESTS 65 /* from here on words say that a check failed, and need no process that ended badly */
+#define WEIGHT_CAUGHT 9   /* an exception in a log: the program went on */
+#define WEIGHT_TESTS 65   /* from here on words say that a check failed, and need no process that ended badly */
+#define WEIGHT_RUNTIME 78 /* from here on an exception is in a runtime's own format, and not only named like one */
+#define WEIGHT_THROWN 84  /* an exception whose stack is shown */
 #define WEIGHT_MOST 100
 
 #define FOUND_MOST 256
@@ -124,6 +126,15 @@ struct voice {
 
     struct failure_place go_heading; /* of the last line that a Go test printed */
 
+    bool ends_thread; /* The runtime has announced that the next exception ends a thread ... */
+    char thread[64];  /* ... with this name, or "" */
+    struct node_report {
+        char file[256];
+        unsigned line;
+        uint64_t at; /* `lines` at "file:line" */
+        bool has_carets;
+    } node_report;
+
     struct failure_race *race;        /* whose report is being read; or NULL */
     struct failure_place *race_place; /* that its next frame may give; or NULL */
     struct failure_leak *leak;        /* whose report is being read; or NULL */
@@ -155,6 +166,11 @@ struct said {
     struct {
         bool is_old, has_changed; /* FAILURE_OLD_OUTPUT */
     } output;
+    struct {
+        bool is_old, has_changed; /* FAILURE_OLD_ENDS */
+    } words;
+    struct failure_thread *thread; /* that may have ended */
+    size_t threads;
     struct said_go {
         bool is_old;                  /* Lines have the roles that earlier releases gave them. */
         bool has_changed, had_choice; /* Some line had another role then; some test has several lines. */
@@ -257,6 +273,18 @@ bool survived_follows_log(const struct said *w, const struct voice *v, int outpu
 void survived_sweep(struct said *w); /* lowers the weights of the current process's items */
 /* Forgets the exceptions that several nodes survived, and what a node printed when a failed test stopped it. */
 void survived_drop_routine(struct said *w, struct said_failure *found, size_t count, const struct endings *n);
+
+/* runtimes.c */
+bool runtimes_use_new_words(struct said *w); /* False while the output is read as release 0.2.0 did. */
+void runtimes_add_what(struct voice *v, const struct match *what);
+void runtimes_read_erlang(struct said_failure *f, const struct match *m);
+void runtimes_see_node(struct said *w, struct voice *v, const char *line); /* after the grammar */
+
+/* threads.c */
+void threads_see_heading(struct voice *v, const char *line); /* likewise */
+void threads_collect(struct said *w);                        /* before survived.c forgets exceptions */
+/* failure.c: fills in f->thread, in a run whose output was not read. */
+void failure_read_threads(struct failure *f, struct store *s, const struct store_process *process, size_t count);
 
 /* begun.c */
 void begun_see(struct said *w, struct voice *v, unsigned action, const struct match *m);

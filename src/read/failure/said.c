@@ -80,6 +80,7 @@ void said_destroy(struct said *w)
         free(w->go.further);
         free(w->race);
         free(w->leak);
+        free(w->thread);
     }
     free(w);
 }
@@ -90,6 +91,8 @@ static const struct row *find_row(const struct said *w, enum grammar_state state
 {
     for (size_t i = w->begin[state]; i < w->begin[state + 1]; i++) {
         const struct row *r = &w->row[i];
+        if (w->words.is_old && (r->grammar->action & DO_NEW))
+            continue;
         if (match_literal_in(&r->literal, &w->pairs, line) && match_line(r->grammar->pattern, line, m))
             return r;
     }
@@ -188,6 +191,7 @@ static void act(struct said *w, struct voice *v, const struct grammar_row *g, co
 {
     if (skips_title(w, g, m))
         return;
+    w->words.has_changed |= (g->action & DO_NEW) != 0;
     act_on_test(w, v, g->action, m);
     ended_test_leave(w, v, g);
     retried_see(w, v, g->action, m);
@@ -203,6 +207,10 @@ static void act(struct said *w, struct voice *v, const struct grammar_row *g, co
         v->is_cause = true;
     if (g->action & DO_FIND)
         found_begin(w, v, g->kind, g->weight, m);
+    if ((g->action & DO_ERLANG) && v->open)
+        runtimes_read_erlang(v->open, m);
+    if (g->action & DO_WHAT)
+        runtimes_add_what(v, m);
     if (g->action & DO_BEFORE)
         name_by_line_before(v);
     if (g->action & DO_QUOTE)
@@ -326,6 +334,7 @@ static bool read_exception(struct said *w, struct voice *v, int output, const ch
     struct match m = {.line = 0};
     bool is_assertion, is_caught = v->after_log[output], is_of_thread = false;
     bool may_be_logged = true;
+    struct match_text thread = {0};
     line += strspn(line, " \t");
     for (size_t i = 0; i < sizeof causes / sizeof *causes; i++) {
         size_t length = strlen(causes[i]);
@@ -344,13 +353,22 @@ static bool read_exception(struct said *w, struct voice *v, int output, const ch
         line += strlen(starts[i]);
         is_caught = may_be_logged = false;
         is_of_thread = !i;
-        if (*line == '"' && strchr(line + 1, '"')) /* of the thread */
-            line = strchr(line + 1, '"') + 1;
+        if (*line == '"' && strchr(line + 1, '"')) {
+            thread = (struct match_text){line + 1, strcspn(line + 1, "\"")};
+            line += thread.length + 2;
+        }
         line += strspn(line, " ");
         break;
     }
-    if (!read_class(line, is_announced_class(v, line), &m.message, &is_assertion))
-        return false;
+    if (!read_class(line, is_announced_class(v, line), &m.message, &is_assertion)) {
+        const bool is_other_class = thread.at && read_class(line, true, &m.message, &is_assertion);
+        if (!is_other_class || !runtimes_use_new_words(w))
+            return false;
+    }
+    if (is_of_thread && thread.at) {
+        v->ends_thread = true;
+        found_text(v->thread, sizeof v->thread, thread.at, thread.length);
+    }
     enum failure_kind kind = is_assertion ? FAILURE_ASSERTION : FAILURE_EXCEPTION;
     int weight = v->test[0] ? WEIGHT_CLASS + 18 : is_assertion ? WEIGHT_CLASS + 10 : WEIGHT_CLASS;
     struct said_failure *f = found_begin(w, v, kind, is_caught ? WEIGHT_CAUGHT : weight, &m);

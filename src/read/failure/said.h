@@ -21,6 +21,8 @@ struct said_failure {
     bool is_log;                    /* of a last line */
     bool is_logged;                 /* an exception below a log line whose level is no error */
     bool is_of_thread;              /* an exception that ended one thread of a JVM */
+    bool ends_thread;               /* its runtime says so; `thread` may have the name */
+    bool is_collected;              /* by threads_collect */
     bool has_frames;
     bool has_whole_stack; /* Further frames are of another thread. */
     bool is_begun;        /* a test that was running when its process ended */

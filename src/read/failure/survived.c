@@ -111,6 +111,7 @@ static bool runs_tests(const struct said *w)
 
 void survived_sweep(struct said *w)
 {
+    threads_collect(w);
     if (runs_tests(w))
         return;
     for (struct said_failure *f = w->found; f < w->found + w->founds; f++) {
