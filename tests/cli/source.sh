@@ -63,9 +63,10 @@ lacks ' | '
 cd ../laptop
 explain ../copy.drd
 says "^ *$check | assert(index"
-says '^NOTE .*this checkout'
-touch src/values.c
+lacks 'file that ran'
+echo >>src/values.c
 explain ../copy.drd
+says '^NOTE .*values.c differs from the file that ran'
 lacks ' | '
 cd ..
 

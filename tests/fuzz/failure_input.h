@@ -13,7 +13,7 @@
 static inline void failure_input(const uint8_t *data, size_t size, int status, struct failure *f)
 {
     const struct store_process process = {.number = 1, .status = status};
-    struct said_source from = {.go = go_source_create(0), .process = 1, .output = 2};
+    struct said_source from = {.go = go_source_create(NULL), .process = 1, .output = 2};
     struct endings n;
     struct said *said = said_create();
     size_t count;

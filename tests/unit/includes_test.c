@@ -106,13 +106,14 @@ static const struct arrow {
      "answer describe screen sections doc conclude proof promise account hang fingerprint cause verdict "
      "simulate source guess waits autopsy incident failure diff history raft protocol flow runner store trace"},
     {"report", "steps answer doc fingerprint verdict diff raft protocol store"},
-    {"explore", "doc promise account fingerprint cause verdict waits guess probe diff triage simulate tracer replay "
-                "program incident failure history raft protocol flow runner store trace watch"},
+    {"explore",
+     "source doc promise account fingerprint cause verdict waits guess probe diff triage simulate tracer replay "
+     "program incident failure history raft protocol flow runner store trace watch"},
     {"prove",
      "proof fingerprint verdict explore triage simulate incident failure history raft protocol flow store trace"},
     {"diagnose", "sections conclude account verdict source runner record explore triage simulate tracer replay program "
                  "incident failure history raft protocol flow store trace"},
-    {"verify", "doc promise account verdict diagnose explore triage simulate replay program diff failure runner "
+    {"verify", "source doc promise account verdict diagnose explore triage simulate replay program diff failure runner "
                "checkout protocol flow store trace waits jvm watch"},
     {"export", "steps answer sections doc account verdict incident failure history raft protocol flow store trace"},
     {"native", "syntax runner failure program store trace"},

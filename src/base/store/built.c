@@ -15,6 +15,7 @@
 #include "store/refs.h"
 #include "store/store.h"
 #include "util/buffer.h"
+#include "util/modified.h"
 #include "util/text.h"
 
 #define BUILT "built"
@@ -74,6 +75,16 @@ bool built_keep(const char *directory, const char *program, char out[PATH_MAX], 
     utimensat(AT_FDCWD, own, NULL, 0);
     munmap(data, size);
     return is_kept;
+}
+
+int64_t built_renewed(const char *program)
+{
+    char own[PATH_MAX];
+    struct stat st;
+    snprintf(own, sizeof own, "%.*s.", (int)(text_base_name(program) - program), program);
+    const char *below = strstr(own, "/" BUILT "/");
+    const bool is_kept = below && strspn(below + sizeof BUILT + 1, "0123456789abcdef") == 16;
+    return is_kept && !stat(own, &st) ? time_ms(st.st_mtim) : 0;
 }
 
 static bool programs_add(struct buffer *all, const char *path)

@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdlib.h>
 
+#include "store/source_digests.h"
 #include "util/buffer.h"
 #include "util/git.h"
 #include "util/interpreter.h"
@@ -113,14 +114,12 @@ bool commit_note(struct store *s, struct store *parent, struct drd_error *e)
     return commit_write(s, is_open ? (struct commit){0} : here, e);
 }
 
-/* The system's programs and DRD's are the same at every commit. */
-static bool is_of_project(const struct unpack *path)
+bool commit_may_build(const char *path)
 {
-    static const char *const system[] = {"/usr/", "/bin/", "/sbin/", "/lib", NULL};
+    static const char *const system[] = {"/usr/bin/", "/usr/sbin/", "/usr/lib", "/bin/",
+                                         "/sbin/",    "/lib/",      "/lib64/",  NULL};
     static const char *const own[] = {"drd_", "libdrd_", NULL};
-    char text[PATH_MAX];
-    snprintf(text, sizeof text, "%.*s", (int)path->length, path->data ? (const char *)path->data : "");
-    return strchr(text, '/') && !text_starts_any(text, system) && !text_starts_any(text_base_name(text), own);
+    return *path == '/' && !text_starts_any(path, system) && !text_starts_any(text_base_name(path), own);
 }
 
 /* Collects the build-ids of the project's programs and libraries, each after a byte with its length. */
@@ -133,14 +132,15 @@ static void builds_read(struct store *s, struct buffer *out)
         const uint8_t *end = NULL;
         struct stream *st = interpreter_is_watchable(p->exe) ? NULL : stream_open(s, p->number, NULL);
         struct unpack object, path, address, id;
-        bool is_program = true;
-        for (const uint8_t *at = start_array(st, "objects", &end); at && at < end; is_program = false) {
+        for (const uint8_t *at = start_array(st, "objects", &end); at && at < end;) {
             struct unpack *const part[] = {&object, &path, &address, &id};
             for (size_t i = 0; at && i < sizeof part / sizeof *part; i++)
                 at = unpack_next(at, end, part[i]);
-            if (is_program && p->exe)
-                path = (struct unpack){.data = (const uint8_t *)p->exe, .length = (uint32_t)strlen(p->exe)};
-            if (!at || !id.data || !id.length || id.length > UINT8_MAX || !is_of_project(&path))
+            if (!at || !path.data || !id.data || !id.length || id.length > UINT8_MAX)
+                continue;
+            char name[PATH_MAX];
+            snprintf(name, sizeof name, "%.*s", (int)path.length, (const char *)path.data);
+            if (!commit_may_build(*name || !p->exe ? name : p->exe))
                 continue;
             buffer_add(out, &(uint8_t){(uint8_t)id.length}, 1);
             buffer_add(out, id.data, id.length);
@@ -166,17 +166,21 @@ static bool has_programs_of(struct store *s, struct store *parent)
 
 bool commit_settle(struct store *s, const char *parent, enum commit_files files, struct drd_error *e)
 {
-    struct commit c = commit_read(s);
-    struct store *old = *c.name ? NULL : store_open(parent, STORE_READ, NULL);
+    const bool has_commit = *commit_read(s).name;
+    struct store *old = has_commit && files == COMMIT_FILES_PRESENT ? NULL : store_open(parent, STORE_READ, NULL);
     if (!old)
         return true;
 
-    if (files == COMMIT_FILES_RESUMED || has_programs_of(s, old))
-        c = commit_read(old);
-    else if (files == COMMIT_FILES_PRESENT)
-        c = commit_here();
+    const bool is_old_build = files == COMMIT_FILES_RESUMED || has_programs_of(s, old);
+    bool ok = true;
+    if (!has_commit && (is_old_build || files == COMMIT_FILES_PRESENT))
+        ok = commit_write(s, is_old_build ? commit_read(old) : commit_here(), e);
+    char *digests = store_fact_text(old, SOURCE_DIGESTS_FACT);
+    if (ok && *digests && is_old_build && files != COMMIT_FILES_PRESENT)
+        ok = store_fact_set(s, SOURCE_DIGESTS_FACT, digests, e);
+    free(digests);
     store_close(old);
-    return commit_write(s, c, e);
+    return ok;
 }
 
 bool commit_copy(struct store *from, struct store *to, struct drd_error *e)

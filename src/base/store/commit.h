@@ -19,6 +19,9 @@ bool commit_is_head(struct store *s);
 /* Seven digits of a hash, or the whole of another name. Returns `out`, which may be `commit`. */
 const char *commit_short(const char *commit, char out[COMMIT_SIZE]);
 
+/* Whether a program or library may be the project's. The system's and DRD's are the same at every commit. */
+bool commit_may_build(const char *path);
+
 /* ---- making a run ---- */
 
 /* For a run that begins in the current directory. `parent` is NULL, or the run that it is made from. If that has
@@ -30,7 +33,8 @@ enum commit_files {
     COMMIT_FILES_REPLACED, /* It saw some from elsewhere in their place. */
     COMMIT_FILES_RESUMED,  /* It resumed the processes of its parent. */
 };
-/* For a finished run that was made from the run file `parent`: its programs decide whose commit it has. */
+/* For a finished run that was made from the run file `parent`: its programs decide whose commit it has. If
+ * they are the parent's and come from there, it also gets the digests of the parent's source. */
 bool commit_settle(struct store *s, const char *parent, enum commit_files files, struct drd_error *e);
 
 /* For a run that is built anew, and lacks the environment of `from`. */

@@ -1,11 +1,21 @@
 /* Source: gitrepository-layout(5). */
 #include "util/git.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "util/alloc.h"
 #include "util/text.h"
+#include "util/textfile.h"
+
+#define HASH_DIGITS_LEAST 7
 
 /* `name` may be absolute. `out` may be `directory`. */
 static bool path_join(const char *directory, const char *name, char out[PATH_MAX])
@@ -70,4 +80,38 @@ bool git_head(char *out, size_t size)
     if (digits == 40 || digits == 64)
         snprintf(out, size, "%.*s", (int)digits, line);
     return *out;
+}
+
+static bool blob_write(const char *directory, const char *object, int to)
+{
+    const char *const word[] = {"git", "-C", directory, "cat-file", "blob", object, NULL};
+    posix_spawn_file_actions_t actions;
+    pid_t pid;
+    int status = -1;
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, to, STDOUT_FILENO);
+    posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+    if (!posix_spawnp(&pid, *word, &actions, NULL, (char *const *)(uintptr_t)word, environ))
+        TEMP_FAILURE_RETRY(waitpid(pid, &status, 0));
+    posix_spawn_file_actions_destroy(&actions);
+    return !status;
+}
+
+char *git_file_text(const char *commit, const char *path)
+{
+    const size_t digits = strspn(commit, "0123456789abcdefABCDEF");
+    const int fd = digits >= HASH_DIGITS_LEAST && !commit[digits] ? memfd_create("blob", MFD_CLOEXEC) : -1;
+    if (fd < 0)
+        return NULL;
+
+    char copy[32];
+    const char *name = text_base_name(path);
+    char *directory = xasprintf("%.*s.", (int)(name - path), path);
+    char *object = xasprintf("%s:./%s", commit, name);
+    snprintf(copy, sizeof copy, "/proc/self/fd/%d", fd);
+    char *text = blob_write(directory, object, fd) ? textfile_read(copy, DRD_EXIT_CANNOT, NULL) : NULL;
+    free(object);
+    free(directory);
+    close(fd);
+    return text;
 }

@@ -1,12 +1,16 @@
-/* The git checkout around the current directory. */
+/* Questions about a git checkout. */
 #ifndef DRD_UTIL_GIT_H
 #define DRD_UTIL_GIT_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The hash of HEAD. It reads git's files and starts no program, because every run of a search asks. False, and "", if
- * there is no checkout or no commit, or if the repository stores its branches in a reftable. */
+/* The hash of HEAD in the current directory. It reads git's files and starts no program, because every run of a search
+ * asks. False, and "", if there is no checkout or no commit, or if the repository stores its branches in a reftable. */
 bool git_head(char *out, size_t size);
+
+/* The file at `path` as that commit has it, in the form of textfile_read. NULL if git cannot tell, or if `commit` is no
+ * hash: a branch may have moved. */
+char *git_file_text(const char *commit, const char *path);
 
 #endif

@@ -80,14 +80,9 @@ static void other_failure_section(struct doc *d, const struct explanation *x, co
 
 static void note_sections(struct doc *d, const struct verdict *v)
 {
-    bool is_from_checkout = false;
-    for (size_t i = 0; i < v->excerpts.count; i++) {
-        const struct excerpt *x = v->excerpts.item[i];
-        is_from_checkout |= x->is_wanted && x->lines && x->is_from_checkout;
-    }
-    if (is_from_checkout) {
+    if (*v->excerpts.doubt) {
         doc_section(d, SECTION_NOTE);
-        doc_line(d, "The source lines are from this checkout. The run may be of another version.");
+        doc_line(d, "%s.", v->excerpts.doubt);
     }
     const struct gaps *all = &v->record.gaps;
     if (verdict_gap(v, GAP_LINE_WARNING))

@@ -306,6 +306,8 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
         diagnostic_note(d, NOTE_DETAIL, "DRD could not use all of the printed state: see NOTE below");
     if (verdict_gap(v, GAP_ANSWER_CUT_SHORT))
         diagnostic_note(d, NOTE_DETAIL, "%s", verdict_gap(v, GAP_ANSWER_CUT_SHORT));
+    if (*v->excerpts.doubt)
+        diagnostic_note(d, NOTE_DETAIL, "%s", v->excerpts.doubt);
     probes_describe(d, v, x->run);
     missing_describe(d, v);
     cause_describe(d, x, cause);

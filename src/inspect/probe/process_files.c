@@ -24,10 +24,15 @@ static int packed_open(struct store *s, const char *path, const struct build_id 
     return -1;
 }
 
+int process_file_open(struct store *s, const char *path, const struct build_id *id)
+{
+    const int fd = recorded_file_open(s, path, id);
+    return fd >= 0 ? fd : packed_open(s, path, id);
+}
+
 static void file_add(struct process_files *f, const char *path, uint64_t base, const struct build_id *id)
 {
-    int fd = recorded_file_open(f->store, path, id);
-    fd = fd >= 0 ? fd : packed_open(f->store, path, id);
+    const int fd = process_file_open(f->store, path, id);
     if (fd < 0)
         return;
     *ARRAY_ADD(f->fd, f->fds) = fd;

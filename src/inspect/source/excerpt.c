@@ -150,7 +150,7 @@ static bool fact_write(struct store *s, const void *text)
     return store_fact_set(s, EXCERPT_FACT, text, NULL);
 }
 
-/* Lines from a checkout are not stored, since the next reader may have the right version. */
+/* Lines from a checkout are not stored: the run may be somebody else's, and go back there. */
 void excerpts_store(const struct excerpts *all, struct store *s)
 {
     char *text = NULL;

@@ -4,6 +4,7 @@
 #define DRD_SOURCE_EXCERPT_H
 
 #include "replay/frames.h"
+#include "source/files.h"
 #include "tracer/tracer.h"
 #include "util/json.h"
 
@@ -73,7 +74,7 @@ struct excerpt {
     struct replay_frame caller;              /* of a failure, in the user's code; its line is 0 if there is none */
     struct replay_frame test;                /* of a failure: the frame of the test's own function; likewise */
     const struct excerpt *called_by;         /* the excerpt of `caller`; may be NULL */
-    bool is_from_checkout;                   /* The file was found at another path, and may be another version. */
+    bool is_from_checkout;                   /* The file was found at another path. */
     bool has_replayed;
     bool is_wanted; /* The current explanation names it. */
 };
@@ -81,6 +82,7 @@ struct excerpt {
 struct excerpts {
     struct excerpt **item;
     size_t count;
+    char doubt[SOURCE_DOUBT]; /* of the first wanted excerpt that has one; may be "" */
 };
 
 /* Returns the excerpt for this role, place and task. If there is none yet, it adds one without lines. NULL if the place

@@ -1,16 +1,20 @@
 #include "source/files.h"
 
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "program/owner.h"
 #include "replay/manifest.h"
 #include "source/jvm_files.h"
+#include "store/commit.h"
 #include "store/origin.h"
+#include "store/source_digests.h"
 #include "trace/record.h"
 #include "util/consulted.h"
-#include "util/modified.h"
+#include "util/git.h"
 #include "util/text.h"
+#include "util/textfile.h"
 
 static bool has_ending(const char *file, const char *const *ending)
 {
@@ -26,12 +30,22 @@ bool source_is_native(const char *file)
     return has_ending(file, endings);
 }
 
+bool source_is_of_jvm(const char *file)
+{
+    static const char *const endings[] = {"java", "kt", "scala", "groovy", NULL};
+    return has_ending(file, endings);
+}
+
+bool source_is_script(const char *file)
+{
+    static const char *const endings[] = {"py", "js", "ts", "rb", "erl", "ex", "exs", NULL};
+    return has_ending(file, endings);
+}
+
 /* A failure's message can name any file, such as one with passwords. */
 static bool is_source(const char *file)
 {
-    static const char *const endings[] = {"py", "java", "kt",  "scala", "groovy", "js",
-                                          "ts", "rb",   "erl", "ex",    "exs",    NULL};
-    return source_is_native(file) || has_ending(file, endings);
+    return source_is_native(file) || source_is_of_jvm(file) || source_is_script(file);
 }
 
 static bool is_file(const char *path)
@@ -62,8 +76,7 @@ static bool path_shorten(char *directory)
     return true;
 }
 
-/* The top of the repository that contains a directory; without one, of the outermost project; or else the directory. */
-static void project_root(const char *directory, char out[PATH_MAX])
+void source_project_root(const char *directory, char out[PATH_MAX])
 {
     static const char *const markers[] = {
         "go.mod", "Cargo.toml", "pom.xml", "settings.gradle", "settings.gradle.kts", "pyproject.toml", ".git"};
@@ -88,7 +101,7 @@ static bool project_search(const char *directory, const char *recorded, char out
 {
     char root[PATH_MAX];
     char at[PATH_MAX];
-    project_root(directory, root);
+    source_project_root(directory, root);
     for (const char *end = recorded; *(end += strspn(end, "/")); end += strcspn(end, "/")) {
         if (strstr(end, "../"))
             continue;
@@ -129,56 +142,142 @@ void source_directory(struct store *s, uint32_t process, char out[PATH_MAX])
         source_directory(s, 1, out);
 }
 
-static bool has_changed(struct store *s, const char *path)
+bool source_at_home(const char *directory, const char *file, char out[PATH_MAX])
 {
-    struct stat status;
-    return stat(path, &status) || modified_after(&status, store_fact_time(s, "started"));
-}
-
-static enum source_found path_find(struct store *s, const char *directory, const char *file, char out[PATH_MAX])
-{
-    char recorded[PATH_MAX];
-    if (*file == '/')
-        text_copy(file, recorded, sizeof recorded);
-    else if (!path_join(directory, file, recorded))
-        return SOURCE_MISSING;
-
-    if (origin_is_local(s)) {
-        const bool may_search = *file != '/' && *directory && !is_library(file);
-        text_copy(recorded, out, PATH_MAX);
-        if (is_file(out) || (may_search && project_search(directory, file, out)))
-            return has_changed(s, out) ? SOURCE_MISSING : SOURCE_AS_RECORDED;
-    }
-    return source_in_checkout(recorded, out) && !has_changed(s, out) ? SOURCE_IN_CHECKOUT : SOURCE_MISSING;
+    if (!is_source(file) || !path_join(*file == '/' ? "" : directory, file + (*file == '/'), out))
+        return false;
+    const bool may_search = *file != '/' && *directory && !is_library(file);
+    return is_file(out) || (may_search && project_search(directory, file, out));
 }
 
 /* The module in which the JVM ran comes first. Then the file must be in only one module of its project. */
 static bool jvm_project_search(const char *directory, const struct replay_frame *place, char out[PATH_MAX])
 {
     char root[PATH_MAX];
-    project_root(directory, root);
+    source_project_root(directory, root);
     return *directory && strcmp(root, "/") != 0 && jvm_source_find(directory, root, place, out);
 }
 
-static enum source_found jvm_path_find(struct store *s, const char *directory, const struct replay_frame *place,
-                                       char out[PATH_MAX])
+/* ---- whether a file is the one that ran ---- */
+
+struct inquiry {
+    struct store *store;
+    char recorded[PATH_MAX];  /* the file's path, if it is relative to the directory of its process */
+    char name[PATH_MAX];      /* as the program has it */
+    char candidate[PATH_MAX]; /* the last file that was checked; "" if there was none */
+    enum digest_match match;  /* of that candidate */
+};
+
+static enum digest_match text_match(const struct inquiry *q, const char *text)
 {
+    return source_digest_match(q->store, q->recorded, text) ?: source_digest_match(q->store, q->name, text);
+}
+
+/* The file in the commit that the CI system named, or NULL. HEAD of a checkout proves nothing, since the build may have
+ * had uncommitted changes. */
+static char *committed_text(struct store *s, const char *path)
+{
+    char commit[COMMIT_SIZE];
+    return commit_of_run(s, commit) && !commit_is_head(s) ? git_file_text(commit, path) : NULL;
+}
+
+/* Only a run of this machine can be compared with a file's date. A run of an earlier release may have nothing else. */
+static enum source_found date_check(struct store *s, const char *path, enum source_found where, bool is_contradicted)
+{
+    const bool counts_status = is_contradicted || store_fact(s, SOURCE_DIGESTS_FACT, NULL, 0);
+    if (!origin_is_local(s) || !source_predates_run(s, path, counts_status))
+        return SOURCE_MISSING;
+    if (where == SOURCE_AS_RECORDED)
+        return where;
+    return is_contradicted ? SOURCE_MISSING : SOURCE_UNCONFIRMED;
+}
+
+static enum source_found candidate_check(struct inquiry *q, const char *path, enum source_found where)
+{
+    char *text = textfile_read(path, DRD_EXIT_CANNOT, NULL);
+    if (!text)
+        return SOURCE_MISSING;
+
+    q->match = text_match(q, text);
+    text_copy(path, q->candidate, sizeof q->candidate);
+    const bool is_open = q->match == DIGEST_NONE || q->match == DIGEST_UNBUILT;
+    char *committed = is_open && !is_library(q->name) ? committed_text(q->store, path) : NULL;
+    enum source_found found = SOURCE_MISSING;
+    if (q->match == DIGEST_SAME || (committed && text_is(committed, text)))
+        found = where;
+    else if (q->match == DIGEST_NONE)
+        found = date_check(q->store, path, where, committed != NULL);
+    free(committed);
+    free(text);
+    return found;
+}
+
+static enum source_found inquire(struct inquiry *q, uint32_t process, const struct replay_frame *place,
+                                 char out[PATH_MAX])
+{
+    char directory[PATH_MAX];
     char here[PATH_MAX];
-    if (origin_is_local(s) && jvm_project_search(directory, place, out))
-        return has_changed(s, out) ? SOURCE_MISSING : SOURCE_AS_RECORDED;
-    const bool is_here = getcwd(here, sizeof here) && jvm_project_search(here, place, out);
-    return is_here && !has_changed(s, out) ? SOURCE_IN_CHECKOUT : SOURCE_MISSING;
+    const char *file = place->file;
+    if (!is_source(file))
+        return SOURCE_MISSING;
+    source_directory(q->store, process, directory);
+    if (!path_join(*file == '/' ? "" : directory, file + (*file == '/'), q->recorded))
+        return SOURCE_MISSING;
+
+    const bool is_local = origin_is_local(q->store);
+    const bool is_of_jvm = source_is_of_jvm(file);
+    enum source_found found = SOURCE_MISSING;
+    text_copy(file, q->name, sizeof q->name);
+    if (is_of_jvm)
+        jvm_source_name(place, q->name);
+    if (is_of_jvm && is_local && jvm_project_search(directory, place, out))
+        found = candidate_check(q, out, SOURCE_AS_RECORDED);
+    if (!found && is_of_jvm && getcwd(here, sizeof here) && jvm_project_search(here, place, out))
+        found = candidate_check(q, out, SOURCE_IN_CHECKOUT);
+    if (!found && is_local && source_at_home(directory, file, out))
+        found = candidate_check(q, out, SOURCE_AS_RECORDED);
+    if (!found && source_in_checkout(q->recorded, out))
+        found = candidate_check(q, out, SOURCE_IN_CHECKOUT);
+    return found;
 }
 
 enum source_found source_find(struct store *s, uint32_t process, const struct replay_frame *place, char out[PATH_MAX])
 {
-    static const char *const jvm[] = {"java", "kt", "scala", "groovy", NULL};
-    char directory[PATH_MAX];
-    if (!is_source(place->file))
-        return SOURCE_MISSING;
+    return inquire(&(struct inquiry){.store = s}, process, place, out);
+}
 
-    source_directory(s, process, directory);
-    const enum source_found found =
-        has_ending(place->file, jvm) ? jvm_path_find(s, directory, place, out) : SOURCE_MISSING;
-    return found ? found : path_find(s, directory, place->file, out);
+/* If the commit's file is not the one that ran either, a checkout would not help. */
+static bool was_uncommitted(const struct inquiry *q, const char *commit)
+{
+    char *committed = git_file_text(commit, q->candidate);
+    const bool differs = committed && text_match(q, committed) == DIGEST_DIFFERS;
+    free(committed);
+    return differs;
+}
+
+bool source_doubt(struct store *s, uint32_t process, const struct replay_frame *place, char out[SOURCE_DOUBT])
+{
+    char path[PATH_MAX];
+    char commit[COMMIT_SIZE];
+    struct inquiry q = {.store = s};
+    *out = '\0';
+    const enum source_found found = inquire(&q, process, place, path);
+    if ((found && found != SOURCE_UNCONFIRMED) || !*q.candidate || is_library(place->file))
+        return false;
+
+    const char *name = text_base_name(q.candidate);
+    const char *words = q.match == DIGEST_DIFFERS ? "differs from the file that ran" : "may not be the file that ran";
+    const bool has_commit = commit_of_run(s, commit);
+    const bool is_uncommitted = has_commit && was_uncommitted(&q, commit);
+    if (found)
+        snprintf(out, SOURCE_DOUBT, "%.80s is from this checkout, and %s", name, words);
+    else if (q.match == DIGEST_UNBUILT && (!has_commit || commit_is_head(s) || is_uncommitted))
+        snprintf(out, SOURCE_DOUBT, "%.80s was newer than its program; build and record again", name);
+    else if (!has_commit)
+        snprintf(out, SOURCE_DOUBT, "%.80s %s; the run names no commit", name, words);
+    else if (is_uncommitted)
+        snprintf(out, SOURCE_DOUBT, "%.80s %s, which had uncommitted changes", name, words);
+    else
+        snprintf(out, SOURCE_DOUBT, "%.80s %s; check out commit %s", name, words, commit_short(commit, commit));
+    return true;
 }

@@ -18,7 +18,7 @@ struct lookup {
     unsigned found, folders;
 };
 
-static void file_of(const struct replay_frame *place, char out[PATH_MAX])
+void jvm_source_name(const struct replay_frame *place, char out[PATH_MAX])
 {
     char package[sizeof place->function];
     text_copy(strchr(place->file, '/') ? "" : text_base_name(place->function), package, sizeof package);
@@ -73,7 +73,7 @@ static void modules_visit(struct lookup *l, const char *folder, unsigned depth)
 bool jvm_source_find(const char *module, const char *root, const struct replay_frame *place, char out[PATH_MAX])
 {
     struct lookup l = {.out = out};
-    file_of(place, l.file);
+    jvm_source_name(place, l.file);
     if (strstr(l.file, "..") || *l.file == '/')
         return false;
 

@@ -28,7 +28,7 @@ static void lines_read(struct excerpt *x, struct store *s)
     mask_text(s, text);
     secret_hide(text, strlen(text));
     syntax_lines_choose(x, text);
-    x->is_from_checkout = found == SOURCE_IN_CHECKOUT;
+    x->is_from_checkout = found != SOURCE_AS_RECORDED;
     free(text);
 }
 
@@ -119,6 +119,11 @@ void excerpts_complete(struct excerpts *all, struct store *s, const struct store
         if (in)
             excerpts_complete_with(all, in);
         inspector_close(in);
+    }
+    for (size_t i = 0; i < all->count && !*all->doubt; i++) {
+        const struct excerpt *x = all->item[i];
+        if (x->is_wanted && (!x->lines || x->is_from_checkout))
+            source_doubt(s, x->visit.process, &x->place, all->doubt);
     }
     excerpts_store(all, s);
 }

@@ -91,7 +91,7 @@ static bool read_endings(struct store *s, struct endings *n, size_t which, struc
 /* Sets `*is_stored` if the run has the answers. A finished recording of an earlier release is read as it was then. */
 static struct go_source *go_source_of(struct store *s, struct said *w, bool *is_stored)
 {
-    struct go_source *go = go_source_create(store_fact_time(s, "started"));
+    struct go_source *go = go_source_create(s);
     const bool has_roles = store_fact(s, FAILURE_GO_ROLES_FACT, NULL, 0);
     *is_stored = has_roles || store_fact(s, FAILURE_GO_CALLS_FACT, NULL, 0);
     if (*is_stored) {

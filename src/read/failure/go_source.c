@@ -9,6 +9,7 @@
 
 #include "program/go.h"
 #include "store/descriptors.h"
+#include "store/store.h"
 #include "trace/msgpack.h"
 #include "trace/numbers.h"
 #include "trace/record.h"
@@ -41,7 +42,7 @@ struct named_file {
 };
 
 struct go_source {
-    int64_t started;
+    struct store *run;
     bool is_loaded;
     struct map answers; /* by place, and by message if that has another role than the first at its place */
     struct map copies;  /* of struct source_copy, by path */
@@ -56,9 +57,9 @@ struct go_source {
     struct map asked;    /* answers by message */
 };
 
-struct go_source *go_source_create(int64_t started)
+struct go_source *go_source_create(struct store *run)
 {
-    return xmemdup(&(struct go_source){.started = started}, sizeof(struct go_source));
+    return xmemdup(&(struct go_source){.run = run}, sizeof(struct go_source));
 }
 
 void go_source_destroy(struct go_source *g)
@@ -193,7 +194,7 @@ static struct sources *package_beside(struct go_source *g, const char *neighbour
     if (!s) {
         char *directory = xstrndup(neighbour, length);
         words_take(&g->directories, directory);
-        s = xmemdup(&(struct sources){directory, g->started, .copies = &g->copies}, sizeof *s);
+        s = xmemdup(&(struct sources){directory, g->run, .copies = &g->copies}, sizeof *s);
         map_put(&g->packages, map_key(neighbour, length), s);
     }
     return sources_open(s, name) ? s : NULL;
@@ -220,7 +221,8 @@ static struct sources *package_in_program(struct go_source *g, const char *name)
 {
     struct stat st;
     consulted_file(g->program);
-    const bool is_as_recorded = !stat(g->program, &st) && S_ISREG(st.st_mode) && !modified_after(&st, g->started);
+    const bool is_as_recorded = !stat(g->program, &st) && S_ISREG(st.st_mode) && g->run &&
+                                !modified_after(&st, store_fact_time(g->run, "started"));
     struct go_program *go = is_as_recorded ? go_open(g->program, 0) : NULL;
     const char *only = NULL;
     struct pclntab_function f;

@@ -9,9 +9,10 @@
 #include "trace/reader.h"
 
 struct go_source;
+struct store;
 
-/* `started` is when the recording began, in ms since 1970. */
-struct go_source *go_source_create(int64_t started);
+/* With a NULL `run`, files count as they are. */
+struct go_source *go_source_create(struct store *run);
 void go_source_destroy(struct go_source *g);
 
 /* The answers so far, as text that the caller frees. */

@@ -6,11 +6,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "store/source_digests.h"
 #include "syntax/scan.h"
 #include "util/alloc.h"
 #include "util/consulted.h"
-#include "util/modified.h"
 #include "util/text.h"
+#include "util/textfile.h"
 
 #define PIECE_MOST 256
 #define MESSAGE_CUT 1500 /* A message of this length may lack its end. */
@@ -50,13 +51,22 @@ struct source_function *source_function_at(const struct source_file *f, size_t o
 
 /* ---- files ---- */
 
+/* A line is checked against its message, and is not shown. So a file that is newer than its program counts too. */
+static bool is_as_in_run(struct store *run, const char *path)
+{
+    char *text = store_fact(run, SOURCE_DIGESTS_FACT, NULL, 0) ? textfile_read(path, DRD_EXIT_CANNOT, NULL) : NULL;
+    const enum digest_match match = text ? source_digest_match(run, path, text) : DIGEST_NONE;
+    free(text);
+    return match == DIGEST_NONE ? source_predates_run(run, path, false) : match != DIGEST_DIFFERS;
+}
+
 char *sources_text(const struct sources *s, const char *directory, const char *name)
 {
     struct stat st;
     char *path = xasprintf("%s/%s", directory, name);
     consulted_file(path);
     const bool is_file = !stat(path, &st) && S_ISREG(st.st_mode) && st.st_size <= SOURCE_MOST;
-    FILE *in = is_file && !(s->started && modified_after(&st, s->started)) ? fopen(path, "re") : NULL;
+    FILE *in = is_file && (!s->run || is_as_in_run(s->run, path)) ? fopen(path, "re") : NULL;
     const struct source_copy *copy = s->copies ? map_get(s->copies, map_text_key(path)) : NULL;
     free(path);
     if (!in)

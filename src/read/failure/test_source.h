@@ -41,9 +41,11 @@ struct source_copy {
 };
 
 /* All zeros, except for the directory, is an empty list. */
+struct store;
+
 struct sources {
     const char *directory;
-    int64_t started;          /* If set, a file that changed after this time (ms since 1970) counts as missing. */
+    struct store *run;        /* If set, a file that has changed since this run counts as missing. */
     const struct map *copies; /* of struct source_copy, by path; they stand in for missing files. May be NULL. */
     struct source_file **file;
     size_t files;

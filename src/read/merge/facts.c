@@ -11,6 +11,7 @@
 #include "store/mask.h"
 #include "store/missing.h"
 #include "store/origin.h"
+#include "store/source_digests.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -20,7 +21,7 @@ static const char *const of_command[] = {"command",  "directory",   "kernel",   
 #define OF_COMMAND (sizeof of_command / sizeof *of_command)
 
 /* These are the distinct lines of all recordings. */
-static const char *const of_all[] = {MASKED_FACT, "unrecorded", "notes", LIVE_COPY_FACT};
+static const char *const of_all[] = {MASKED_FACT, SOURCE_DIGESTS_FACT, "unrecorded", "notes", LIVE_COPY_FACT};
 #define OF_ALL (sizeof of_all / sizeof *of_all)
 
 struct merged_facts {

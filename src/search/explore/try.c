@@ -27,6 +27,7 @@
 #include "raft/properties.h"
 #include "replay/confine.h"
 #include "simulate/simulate.h"
+#include "source/noting.h"
 #include "store/carried.h"
 #include "store/origin.h"
 #include "store/workload_index.h"
@@ -489,6 +490,7 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
 bool explore_run_keep(const char *path, struct drd_error *e)
 {
     char loader[PATH_MAX];
+    source_digests_note(path);
     if (!installed_find("drd_loader", loader))
         return true;
     struct store *s = store_open(path, STORE_WRITE, e);

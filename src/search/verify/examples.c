@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "protocol/protocol.h"
+#include "source/noting.h"
 #include "util/text.h"
 
 struct verify_site verify_site_of(const struct triage_result *failure)
@@ -58,6 +59,7 @@ bool example_keep(struct verify_example *x, const char *path, struct drd_error *
         return false;
     if (rename(path, entry.path))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot keep a run as %s", entry.path);
+    source_digests_note(entry.path);
     protocol_index_kept(entry.path);
     memcpy(x->run, entry.id, sizeof x->run);
     return true;

@@ -13,6 +13,7 @@
 #include "protocol/protocol.h"
 #include "runner/typed.h"
 #include "simulate/plan_holds.h"
+#include "source/noting.h"
 #include "store/refs.h"
 #include "util/json.h"
 #include "util/monotonic.h"
@@ -304,8 +305,10 @@ static bool shrink_in(struct cmd_context *c, const struct shrink_origin *from, c
         print_json(&t, from, &r, path);
     else if (good)
         print_end(from, &r, path);
-    if (good)
+    if (good) {
+        source_digests_note(path);
         protocol_index_kept(path);
+    }
     if (*model)
         unlink(model);
     shrink_result_fini(&r);

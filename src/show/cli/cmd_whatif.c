@@ -13,6 +13,7 @@
 #include "explore/again.h"
 #include "protocol/protocol.h"
 #include "simulate/question.h"
+#include "source/noting.h"
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/text.h"
@@ -326,6 +327,7 @@ static bool keep_run(const char *path, const struct again_change *j, struct drd_
     snprintf(name, sizeof name, "%s/%s-%" PRIu64 ".drd", keep_in, j->more ? "changed" : "same", j->fresh);
     if (!file_move(path, name, e))
         return false;
+    source_digests_note(name);
     protocol_index_kept(name);
     return true;
 }

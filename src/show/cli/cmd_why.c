@@ -10,6 +10,7 @@
 #include "conclude/conclude.h"
 #include "question/first_question.h"
 #include "sections/account.h"
+#include "source/files.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
 #include "util/guard.h"
@@ -319,8 +320,20 @@ static void next_print(const struct job *job)
            job->answer.is_cut && !options.all ? "; --all prints more" : "");
 }
 
-static void answer_print(const struct cmd_context *c, const struct job *job)
+static void doubt_note(struct job *job)
 {
+    char doubt[SOURCE_DOUBT];
+    for (const struct why_row *r = job->answer.row; r < job->answer.row + job->answer.rows; r++) {
+        if (source_doubt(job->run.store, r->point.process, &r->place, doubt)) {
+            why_note(&job->answer, "%s.", doubt);
+            return;
+        }
+    }
+}
+
+static void answer_print(const struct cmd_context *c, struct job *job)
+{
+    doubt_note(job);
     const bool has_rows =
         (job->answer.rows || job->answer.history.rows) && why_last_store(&job->last, &job->why, &job->answer);
     if (c->json) {

@@ -11,6 +11,7 @@
 
 #include "runner/typed.h"
 #include "simulate/environment.h"
+#include "source/noting.h"
 #include "views/context.h"
 #include "conclude/conclude.h"
 #include "conclude/probing.h"
@@ -131,6 +132,7 @@ uint64_t run_view_finish(const char *path)
     fflush(NULL);
     pid_t pid = fork();
     if (pid <= 0) {
+        source_digests_note(path);
         if (!run_view_open(&v, path, &e) || !run_view_index(&v, &e))
             cmd_warn("cannot build the run's SQL tables: %s", e.message);
         else if (can_keep_rows(&v) && !pin_failure(&v, &e))

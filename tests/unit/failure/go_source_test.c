@@ -65,13 +65,13 @@ static void lines(void **state)
 {
     (void)state;
     for (size_t piece = 1; piece < 40; piece += 13) {
-        struct go_source *g = go_source_create(0);
+        struct go_source *g = go_source_create(NULL);
         read_file(g, "/home/dev/kv/kv_test.go", source, piece);
         read_file(g, "/home/dev/kv/aid.go", helpers, piece);
         roles_check(g);
 
         char *saved = go_source_save(g);
-        struct go_source *elsewhere = go_source_create(0);
+        struct go_source *elsewhere = go_source_create(NULL);
         go_source_load(elsewhere, saved);
         roles_check(elsewhere);
         go_source_destroy(elsewhere);
@@ -84,7 +84,7 @@ static void lines(void **state)
 static void same_name(void **state)
 {
     (void)state;
-    struct go_source *g = go_source_create(0);
+    struct go_source *g = go_source_create(NULL);
     read_file(g, "/home/dev/a/main_test.go", "\tt.Log(1)\n", 99);
     read_file(g, "/home/dev/b/main_test.go", "\tt.Error(1)\n", 99);
     assert_int_equal(role_at(g, "main_test.go", 1, "1"), ROLE_UNKNOWN);
