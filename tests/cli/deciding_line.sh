@@ -1,11 +1,12 @@
 #!/bin/sh
 # Without a probe file, explain shows the line that made the wrong vote, commit index or message: C, C++, Rust and Go.
 # long: builds three programs
-# needs: cxx go rust kv_client raftkv
+# needs: cxx gdb go rust kv_client raftkv
 root=$(cd "$(dirname "$0")/../.." && pwd)
 sources=$root/tests/nodes/probed
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null && command -v g++ >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"
+. "$root/tests/cli/decision.inc"
 
 # shows CLASS SOURCE COMMENT COMMAND...: the cause is in the line with this comment.
 shows() {
@@ -16,6 +17,7 @@ shows() {
     "$drd" explain --json --no-passing run.drd >out 2>err || true
     got=$(jq -r '.cause | "\(.class) \(.frames[0].file | sub(".*/"; "")):\(.frames[0].line)"' out)
     [ "$got" = "$wanted" ] || wrong "$*: $got; wanted $wanted"
+    [ "$1" = ./stripped ] || stops_at_decision run.drd
 }
 
 g++ -g -O2 -I"$root/include" -o cc "$sources/decider.cc"
@@ -86,9 +88,12 @@ on_the_wire() {
         wrong "$1: no place with $3, or no drd why"
 }
 on_the_wire T07a 'commit_raise(' '.function == "commit_advance" and (.label | startswith("calls commit_raise"))'
+stops_at_decision T07a.drd
 on_the_wire T13a . '.label | test("depended on this line, at n[0-9]@")'
 on_the_wire T06a . '.function == "term_follow" and (.label | test("turned away at"))'
+jq -e 'any(.diagnostic.commands[]; .label == "stop near the decision")' out >/dev/null || wrong "an unknown line is promised"
 on_the_wire T17a prev_log_term '.function == "term_before"'
+stops_at_decision T17a.drd # in an inlined callee
 
 # A redacted run keeps the stack, but no source text or value, and cannot be asked.
 expect 0 "$drd" pack --redact -o redacted.drd T17a.drd

@@ -132,9 +132,9 @@ n3@*) ;;
 esac
 chain=$(jq -r 'first(.chain[] | select(.node == "n3")).event' explained)
 debug cluster.drd@"$cause" drd-chain "drd-goto $chain" 'drd-next AppendEntries' drd-message "drd-goto $cause" 'up' 'print raft.voted_for' 'print raft.term' 'drd-back message'
-says "^$cause  pwrite64" 'votedFor is n2 in term 2' ' in vote_write' "^[*] [0-9] *$chain " "^[*] [0-9] *$cause " '^[*] an event of n3' \
+says '^the node decides here' ' in vote_grant' "^[*] [0-9] *$chain " "^[*] [0-9] *$cause " '^[*] an event of n3' \
     "^$chain  " 'receives AppendEntries from n[12] (term 2)' '^  type *AppendEntries' '^  term *2$' '^  prevLogIndex *1$' '^  leaderCommit *[01]$' \
-    '^    000000 ' "^$cause  pwrite64" 'vote_save' ' = 2$' ' = 2$' '^n3@.* read' 'receives RequestVote from n2 (term 2)'
+    '^    000000 ' "^$cause  pwrite64" 'votedFor is n2 in term 2' 'vote_save' ' = 2$' ' = 2$' '^n3@.* read' 'receives RequestVote from n2 (term 2)'
 debug cluster.drd:n1 'drd-next RequestVote' 'drd-next requestvote*' 'drd-next send' 'drd-next receive' 'drd-next write' 'drd-next apply'
 says '^n1@.* write' 'sends RequestVote to n. (term 2): its log ends at index 1 of term 1' '^n1@' 'RequestVote' '^n1@' sends '^n1@' receives '^n1@' '^n1@' 'applies index'
 

@@ -1,9 +1,10 @@
 #!/bin/sh
 # drd probe --guess on one Raft in Rust, in each shape that a node can have.
 # long: it builds its programs, and replays them for each case
-# needs: rust
+# needs: gdb rust
 source=$(cd "$(dirname "$0")/../nodes/probed" && pwd)/own_raft.rs
 [ "$(uname -m)" = x86_64 ] && command -v rustc >/dev/null || exit 77
+. "$(dirname "$0")/decision.inc"
 . "$(dirname "$0")/lib.sh"
 
 has() { grep -qxF " $1" guessed || wrong "$shape: no line '$1' in: $(cat guessed)"; }
@@ -45,6 +46,7 @@ for shape in $shapes; do
     else
         says $shape-bug.drd '[.cause.class, .cause.frames[0].line]' "[\"T04\",$vote]"
     fi
+    [ $shape != plain ] || stops_at_decision $shape-bug.drd
 
     # A busy loop changes no fact. DRD cannot skip the borrows of nodes that move at each step.
     [ $shape != typestate ] && [ $shape != generic ] || continue

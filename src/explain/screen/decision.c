@@ -133,11 +133,12 @@ void break_describe(struct diagnostic *d, const struct verdict *v, enum claim_ev
     diagnostic_note(d, NOTE_RULE, "%s (%s)", raft_classes[b->class].rule, raft_classes[b->class].reference);
 }
 
+/* A debugger finds the line by its visit. Without one, it stops at the event. */
 static const char *stop_label(const struct verdict *v)
 {
     if (!v->cause.rule_break)
         return "stop at the violation";
-    if (!decision_is_probed(v) || !v->frames || v->place == PLACE_NEAR_DECISION)
+    if (!v->visit.process || !v->frames || v->place == PLACE_NEAR_DECISION)
         return "stop near the decision";
     return v->place == PLACE_OF_LOST_CHANGE ? "stop at this change" : "stop at the decision";
 }

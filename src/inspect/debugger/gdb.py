@@ -86,6 +86,28 @@ def own_frame() -> gdb.Frame | None:
     return first
 
 
+def frame_at(file: str, line: int) -> gdb.Frame | None:
+    """The innermost frame that is in this line. The process may be in a function that was inlined there."""
+    with contextlib.suppress(gdb.error):  # The stack may end early.
+        frame: gdb.Frame | None = gdb.newest_frame()
+        while frame is not None:
+            place = frame.find_sal()
+            if place.symtab is not None and (os.path.basename(place.symtab.filename), place.line) == (file, line):
+                return frame
+            frame = frame.older()
+    return None
+
+
+def hides_inlined_frame() -> bool:
+    """At the first instruction of an inlined function, gdb shows only the caller. A step then executes nothing."""
+    frame = gdb.newest_frame()
+    block = gdb.block_for_pc(frame.pc())
+    while block is not None and block.function is None:
+        block = block.superblock
+    shown = frame.function()
+    return block is not None and block.function is not None and shown is not None and block.function.name != shown.name
+
+
 class FrameDecorator(Protocol):
     def inferior_frame(self) -> gdb.Frame: ...
 
@@ -104,15 +126,22 @@ class HideShim:
 # ---- source and values ----
 
 def source_find() -> None:
-    """Tell gdb where the project is, if a frame's file is not at its recorded path but in the current checkout."""
+    """Tell gdb where the project is, if a frame's file is in the current checkout. Warn if it is another version."""
     frame: gdb.Frame | None = gdb.selected_frame()
     for _ in range(FRAMES_SEARCHED):
         if frame is None:
             return
         table = frame.find_sal().symtab
-        recorded = table.fullname() if table is not None else ""
-        local = ask("source", recorded)["path"] if recorded.startswith("/") and not os.path.exists(recorded) else None
-        if local:
+        name = table.filename if table is not None else ""
+        recorded = name if table is None or name.startswith("/") else table.fullname()
+        # If a file exists there, gdb may have taken it from the current directory by its name.
+        found = ask("source", name if os.path.exists(recorded) else recorded)
+        local = found["path"]
+        if found["doubt"]:
+            print("drd: " + found["doubt"])
+        if local == recorded or found["doubt"]:
+            return
+        if local and recorded.startswith("/"):
             while os.path.basename(recorded) == os.path.basename(local) != "":
                 recorded, local = os.path.dirname(recorded), os.path.dirname(local)
             if recorded.isprintable() and local.isprintable() and not set(recorded + local) & set('"\\'):
@@ -170,7 +199,9 @@ class Session:
         """Say where the process is, and select the program's own frame."""
         print(ask("arrived")["text"])
         state = ask("state")
-        frame = own_frame()
+        while state["line"] and frame_at(state["file"], state["line"]) is None and hides_inlined_frame():
+            self.quietly("step")
+        frame = (frame_at(state["file"], state["line"]) if state["line"] else None) or own_frame()
         if state["frame"] and not state["bare"]:
             gdb.execute("select-frame level %d" % state["frame"])
         elif frame is not None:

@@ -58,6 +58,9 @@ bool replay_frames_visit(struct store *s, const struct store_process *processes,
 struct replay_file;
 void replay_frames_live(const struct replay_file *file, struct replay_frame *out, size_t max, size_t *found, char note[256]);
 
+/* Whether the run keeps the stack of a decision of this process (cause/decision.c). */
+bool replay_frames_have_decision(struct store *s, uint32_t process);
+
 /* Put the stacks that are kept in another run, attached to this one's database as "source", into this one. */
 bool replay_frames_copy(struct store *s, struct drd_error *e);
 

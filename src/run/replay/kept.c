@@ -78,6 +78,13 @@ bool kept_read(struct stack *s)
     return s->frames > 0;
 }
 
+bool replay_frames_have_decision(struct store *s, uint32_t process)
+{
+    char sql[96];
+    snprintf(sql, sizeof sql, "SELECT 1 FROM frame WHERE process = %u AND sequence < 0", process);
+    return number(s, sql);
+}
+
 static bool row_write(const struct stack *s, size_t depth)
 {
     const struct stack_frame *f = &s->frame[depth];

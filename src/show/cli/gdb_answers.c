@@ -320,6 +320,9 @@ static bool put_state(struct ask *q, struct drd_error *e)
     jw_put_bool(&q->json, "at_event", at_event(q));
     jw_put_bool(&q->json, "over", q->stop->reason == TRACER_END || q->stop->reason == TRACER_DIVERGED);
     jw_put_uint(&q->json, "frame", q->d->is_at_failure ? q->d->failure_frame : 0);
+    const struct debugger_decision *decision = q->d->is_at_failure ? q->d->options.decision : NULL;
+    jw_put_string(&q->json, "file", decision ? text_base_name(decision->place.file) : "");
+    jw_put_uint(&q->json, "line", decision ? decision->place.line : 0);
     return true;
 }
 
@@ -333,12 +336,20 @@ static bool put_own(struct ask *q, struct drd_error *e)
     return true;
 }
 
-/* Where is this source file in the current project? */
+/* Where is this source file, and is it the one that ran? */
 static bool put_source(struct ask *q, struct drd_error *e)
 {
     char path[PATH_MAX];
+    char doubt[SOURCE_DOUBT] = "";
+    const struct replay_frame place = replay_frame_at("", q->argument, 1);
+    const bool is_found = source_find(q->a->store, q->a->own->number, &place, path);
     (void)e;
-    jw_put_string(&q->json, "path", source_in_checkout(q->argument, path) ? path : NULL);
+    if (!is_found)
+        source_doubt(q->a->store, q->a->own->number, &place, doubt);
+    jw_put_string(&q->json, "path", is_found ? path : NULL);
+    char *visible = text_visible(doubt, strlen(doubt), 0);
+    jw_put_string(&q->json, "doubt", visible);
+    free(visible);
     return true;
 }
 

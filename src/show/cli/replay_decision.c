@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include "cause/decision.h"
+#include "cause/safety.h"
 #include "cli/cmd.h"
 #include "conclude/conclude.h"
-#include "conclude/probing.h"
 #include "protocol/probed.h"
 #include "steps/step_index.h"
 #include "util/alloc.h"
@@ -14,20 +14,28 @@
 #include "verdict/names.h"
 #include "views/step_moment.h"
 
-/* Reading a large run takes long, and only probed nodes need it. A read-only run cannot keep its probed facts. */
-static bool may_have_probed_nodes(const struct conclusion_run *run, uint32_t process)
+#define EVENTS_ALWAYS_READ 200000 /* in well under a second */
+
+/* Reading a large run takes long. Only probed nodes need it, and those whose decision drd explain has found. A
+ * read-only run can keep neither. */
+static bool may_have_decision(const struct conclusion_run *run, uint32_t process)
 {
+    uint64_t events = 0;
+    for (size_t i = 0; i < run->processes; i++)
+        events += run->process[i].events;
+    if (events < EVENTS_ALWAYS_READ || access(store_path(run->store), W_OK) != 0)
+        return true;
     const struct store_process *p = store_process_find(run->process, run->processes, process);
-    const bool is_read_only = access(store_path(run->store), W_OK) != 0;
-    return (p && probed_has_nodes(run->store, p, 1)) || (is_read_only && probing_may_extend(run));
+    return replay_frames_have_decision(run->store, process) || (p && probed_has_nodes(run->store, p, 1));
 }
 
 static bool cause_read(struct conclusion *c, const struct conclusion_run *run, uint32_t process)
 {
     struct drd_error ignored = {0};
-    if (!may_have_probed_nodes(run, process) || !conclusion_read(c, run, CONCLUSION_NO_ALIASES, &ignored))
+    if (!may_have_decision(run, process) || !conclusion_read(c, run, CONCLUSION_NO_ALIASES, &ignored))
         return false;
-    if (decision_is_probed(&c->verdict) && decision_witness(&c->verdict)->process == process)
+    const bool has_decision = c->verdict.cause.rule_break || decision_is_probed(&c->verdict);
+    if (has_decision && decision_witness(&c->verdict)->process == process)
         return true;
     conclusion_fini(c);
     return false;
@@ -42,14 +50,17 @@ static void text_make(const struct verdict *v, struct debugger_decision *decisio
     free(says);
 }
 
+/* The step of a probed decision may begin with a system call, such as the read of a message. It then has that name. */
 static bool is_decision(struct verdict *v, struct store *s, const struct step_at *named)
 {
+    const struct raft_witness *at = decision_witness(v);
     struct step_at step;
-    if (!named->part)
-        return decision_witness(v)->sequence == named->sequence;
+    if (!named->part && at->sequence == named->sequence)
+        return true;
+    if (!decision_is_probed(v))
+        return false;
     verdict_steps_read(v, s);
-    return step_index_find(v->steps, decision_witness(v), &step) && step.sequence == named->sequence &&
-           step.part == named->part;
+    return step_index_find(v->steps, at, &step) && step.sequence == named->sequence && step.part == named->part;
 }
 
 void replay_decision_aim(const struct conclusion_run *run, const struct step_at *named,
@@ -61,7 +72,7 @@ void replay_decision_aim(const struct conclusion_run *run, const struct step_at 
 
     const bool is_cause = is_decision(&c.verdict, run->store, named);
     const struct excerpt_visit *at = &c.verdict.visit;
-    if (is_cause && decision_source(&c.verdict, run->store, NULL) && at->process) {
+    if (is_cause && verdict_source(&c.verdict, run->store, NULL, &(struct drd_error){0}) && at->process) {
         decision->visit = (struct tracer_visit){at->anchor, at->anchor_pc, at->event, at->anchor_number};
         decision->place = c.verdict.frame[0];
         text_make(&c.verdict, decision);

@@ -1,5 +1,5 @@
-/* Makes a debugger stop at the wrong decision of a probed node. Such a decision is named after the next event of its
- * process, which is usually a clock read of the runtime. */
+/* Makes a debugger stop at the line of a node's wrong decision. That line runs between two events, so a command names
+ * it by the event that shows the decision, or by its step. */
 #ifndef DRD_CLI_REPLAY_DECISION_H
 #define DRD_CLI_REPLAY_DECISION_H
 
