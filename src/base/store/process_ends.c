@@ -63,14 +63,29 @@ static void statuses_infer(struct store *s, struct store_process *process, size_
     }
 }
 
+static bool is_command(const struct store_process *process, const struct store_process *p)
+{
+    while (p && p->same_pid)
+        p = store_process_find(process, (size_t)(p - process), p->parent);
+    return p && !p->parent;
+}
+
+/* The simulator stores no signal with which it ends the run. A wait may show the status too. */
+static void simulated_ends_read(struct store_process *process, size_t count)
+{
+    for (struct store_process *p = process; p < process + count; p++) {
+        p->has_ended_early = p->status > 0 && WIFSIGNALED(p->status) && !is_command(process, p);
+        p->is_unwaited = p->has_ended_early && store_process_is_helper(p);
+    }
+}
+
 void process_ends_read(struct store *s, struct store_process *process, size_t count)
 {
     struct store_process *p;
     if (!count || process[count - 1].host)
         return;
-    if (store_fact(s, "seed", NULL, 0)) { /* The simulator stores no signal with which it ends the run. */
-        for (p = process; p < process + count; p++)
-            p->has_ended_early = p->status > 0 && WIFSIGNALED(p->status) && p->parent && !store_process_is_helper(p);
+    if (store_fact(s, "seed", NULL, 0)) {
+        simulated_ends_read(process, count);
         return;
     }
 

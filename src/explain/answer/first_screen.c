@@ -251,6 +251,12 @@ static void cause_describe(struct diagnostic *d, const struct explanation *x, co
         claim_describe(d, x, missed);
 }
 
+static bool ends_in_stall(const struct verdict *v)
+{
+    const bool has_stall = v->stalls && v->stalls->count && !v->stalls->is_brief;
+    return has_stall && v->stalls->item->period.is_open && v->stalls->item->period.kind != STALL_SIMULATION;
+}
+
 static void failure_describe(struct diagnostic *d, const struct explanation *x)
 {
     const struct verdict *v = x->verdict;
@@ -265,7 +271,7 @@ static void failure_describe(struct diagnostic *d, const struct explanation *x)
             diagnostic_add_cluster(d, v);
         return;
     }
-    if (v->claims.failure == CLAIM_CRASH && stalls_failure(v->stalls) && !claims_cause(&v->claims))
+    if (v->claims.failure == CLAIM_CRASH && ends_in_stall(v) && !claims_cause(&v->claims))
         diagnostic_add_outage(d, v);
     ids_describe(d, v);
     const struct diagnosis *found = v->account->diagnosis;

@@ -169,7 +169,7 @@ static void former_simulated_name_keep(struct conclusion *c, const struct conclu
     struct failure_endings unseen = {xcalloc(run->processes + 1, sizeof *unseen.status),
                                      xcalloc(run->processes + 1, sizeof *unseen.sent), NULL, true, false};
     for (size_t i = 0; i < run->processes; i++) {
-        unseen.status[i] = run->process[i].status;
+        unseen.status[i] = run->process[i].is_unwaited ? -1 : run->process[i].status;
         unseen.sent[i] = c->failure.endings.sent[i] & (UINT64_C(1) << (SIGKILL - 1)); /* Faults were seen. */
     }
 

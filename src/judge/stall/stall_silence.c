@@ -58,7 +58,9 @@ static void add_not_listening(const struct stall_inquiry *q, const struct stall_
     const struct raft_process *now = stall_node_process(q->model, o->member.node, o->incident->last.time);
     if (closed)
         stall_add_more(q, REASON_LISTENER_CLOSED, .node = o->member.name, .from = closed);
-    else if (now && before && !strcmp(before->node, o->member.name) && before->incarnation < now->incarnation)
+    else if (!now) /* It has no later event, so it may be dead. */
+        stall_add_more(q, REASON_ADDRESS_OWNER, .node = o->member.name);
+    else if (before && !strcmp(before->node, o->member.name) && before->incarnation < now->incarnation)
         stall_add_more(q, REASON_NOT_LISTENING_AGAIN, .node = o->member.name, .from = now->start);
     else
         stall_add_more(q, REASON_NOT_LISTENING, .node = o->member.name);

@@ -212,7 +212,7 @@ void deaths_classify(const struct endings *n, struct store *s, struct failure *f
         const bool is_ambiguous = status != -1 && WIFSIGNALED(status) && !trace_is_crash(status);
         d->is_unsent = is_ambiguous && WTERMSIG(status) < NSIG && is_unsent(n, i, &f->command, is_simulated);
         d->is_unplanned = d->is_unsent && !is_failpoint(n, i);
-        if (n->process[i].is_unwaited && status > 0)
+        if (n->process[i].is_unwaited && !d->reaper && status > 0)
             unwaited_classify(n, i, &f->command);
     }
     crash_tell(n, f);
@@ -318,10 +318,16 @@ void deaths_see_failures(const struct endings *n, struct failure *f, struct said
     crash_tell(n, f);
 }
 
+bool deaths_is_server(const struct endings *n, size_t which)
+{
+    const struct store_process *p = &n->process[which];
+    return p->number && (!store_process_is_helper(p) || n->conduct[which].death.listens);
+}
+
 bool deaths_have_panic(const struct endings *n)
 {
     for (size_t i = 0; i < n->count; i++) {
-        if (n->conduct[i].death.is_uncaught && !store_process_is_helper(&n->process[i]))
+        if (n->conduct[i].death.is_uncaught && deaths_is_server(n, i))
             return true;
     }
     return false;

@@ -39,6 +39,9 @@ void deaths_see_signal(const struct endings *n, size_t sender, size_t target, ui
 void deaths_classify(const struct endings *n, struct store *s, struct failure *f);
 /* Continues when the output has been read. What a node printed before a late death names no failure. */
 void deaths_see_failures(const struct endings *n, struct failure *f, struct said_failure *found, size_t count);
+/* It belongs to a node, or its events so far show that it listens. */
+bool deaths_is_server(const struct endings *n, size_t which);
+/* Whether a server exited after a panic or an uncaught exception. */
 bool deaths_have_panic(const struct endings *n);
 /* Counts none of these deaths as a crash. */
 void deaths_excuse(const struct endings *n);

@@ -166,12 +166,13 @@ static bool read_said(struct failure *f, struct store *s, struct endings *n, str
     return read_items(f, s, n, signal, e);
 }
 
-/* Nobody may wait for a server, so a workload need not notice that one has panicked. */
+/* A test need not notice that a server has panicked. Each JVM that it stops exits with 143, which is worth no pass. */
 static bool has_node_error(const struct endings *n)
 {
     for (size_t i = 0; i < n->count; i++) {
         const bool is_error = n->status[i] != -1 && WIFEXITED(n->status[i]) && WEXITSTATUS(n->status[i]);
-        if (is_error && n->process[i].number && !store_process_is_helper(&n->process[i]))
+        const bool may_matter = n->has_workload || n->is_live || WEXITSTATUS(n->status[i]) < SIGNALLED;
+        if (is_error && may_matter && deaths_is_server(n, i))
             return true;
     }
     return false;

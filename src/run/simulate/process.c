@@ -201,7 +201,9 @@ static bool kills_itself(const struct machine *m, const struct process *p)
 /* No record shows a fatal signal, and nobody may wait for a node. failure/deaths.c relies on what is left out here. */
 static bool is_death_noted(const struct machine *m, const struct process *p, int status)
 {
-    if (!p->node || !WIFSIGNALED(status))
+    if (!p->node) /* It may be a server without a name. */
+        return trace_is_crash(status) && !m->ending_at;
+    if (!WIFSIGNALED(status))
         return false;
     if (m->ending_at) /* Without DRD, nobody would stop the nodes that a script leaves behind. */
         return trace_is_crash(status) && workload_output_applies(&m->workload);
