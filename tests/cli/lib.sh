@@ -14,7 +14,7 @@ cd "$scratch"
 # Checkouts share what Cargo and Gradle make of other projects' code in the same way.
 shared_cache=${XDG_CACHE_HOME:-${HOME:-$scratch}/.cache}/drd-tests
 export GOCACHE TMPDIR="$scratch/tmp" DRD_SPOOL_BASE="$scratch/spool" XDG_CACHE_HOME="$scratch/cache"
-unset DRD DRD_NODE DRD_SPOOL DRD_CONTROL
+unset DRD DRD_NODE DRD_SPOOL DRD_CONTROL CI_COMMIT_SHA GITHUB_SHA GIT_COMMIT
 
 # wrong WORDS...: the test fails, and the script continues with its next check.
 wrong() {

@@ -46,7 +46,7 @@ static const struct arrow {
     {"replay", "program store trace"},
     {"tracer", "replay program store trace"},
     {"waits", "tracer failure replay program store trace"},
-    {"crash", "failure replay program store trace"},
+    {"crash", "source failure replay program store trace"},
     {"simulate", "record replay program store trace"},
     {"flow", "store trace"},
     {"checkout", "flow store trace"},

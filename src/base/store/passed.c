@@ -11,11 +11,13 @@
 
 #include <xxhash.h>
 
+#include "store/commit.h"
 #include "store/refs.h"
 #include "store/store.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
+#define RECEIPT_FACT "receipt"
 #define LOOKED_AT 50 /* runs of the store, the latest: opening one takes a millisecond */
 
 static bool name_it(const char *command, char directory[PATH_MAX], char out[PATH_MAX])
@@ -165,4 +167,54 @@ bool passed_find(const char *command, const char *but, char out[PATH_MAX])
         found = true;
     }
     return found;
+}
+
+/* ---- passes in CI ---- */
+
+bool passed_needs_receipt(struct store *run)
+{
+    char commit[COMMIT_SIZE];
+    return commit_of_run(run, commit) && !commit_is_head(run);
+}
+
+static bool receipt_fill(struct store *receipt, struct store *run, struct drd_error *e)
+{
+    static const char *const copied[] = {"command",     "started",          "state", "exit_status",
+                                         "drd_version", PASSED_SAMPLE_FACT, NULL};
+    bool is_stored = store_fact_set(receipt, RECEIPT_FACT, "yes", e) && commit_copy(run, receipt, e);
+    for (const char *const *key = copied; is_stored && *key; key++) {
+        char *value = store_fact_text(run, *key);
+        is_stored = store_fact_set(receipt, *key, value, e);
+        free(value);
+    }
+    return is_stored;
+}
+
+bool passed_receipt_write(struct store *run, struct drd_error *e)
+{
+    struct refs_entry name;
+    if (!refs_new(&name, e))
+        return false;
+
+    char *path = xasprintf("%.*s-passed.drd", (int)(strlen(name.path) - strlen(".drd")), name.path);
+    struct store *receipt = store_create(path, e);
+    const bool is_written =
+        receipt && store_begin(receipt, e) && receipt_fill(receipt, run, e) && store_commit(receipt, e);
+    store_close(receipt);
+    if (!is_written)
+        unlink(path);
+    free(path);
+    return is_written;
+}
+
+bool passed_is_receipt(struct store *s)
+{
+    return store_fact(s, RECEIPT_FACT, NULL, 0);
+}
+
+bool passed_is_sample(struct store *s)
+{
+    char how[sizeof PASSED_SAMPLE_BY_RECEIPT] = "";
+    store_fact(s, PASSED_SAMPLE_FACT, how, sizeof how);
+    return text_is(how, PASSED_SAMPLE_ALWAYS) || (text_is(how, PASSED_SAMPLE_BY_RECEIPT) && passed_needs_receipt(s));
 }

@@ -9,6 +9,8 @@
 
 #include "util/error.h"
 
+struct store;
+
 /* Move the finished run `path` there, in the place of an earlier one of this command. `to` receives its new path. */
 bool passed_keep(const char *path, const char *command, char to[PATH_MAX], struct drd_error *e);
 
@@ -29,5 +31,23 @@ bool passed_resolve(char out[PATH_MAX], struct drd_error *e);
 
 /* The latest other run that passed with this command in the directory of the run `but`: aside, or in the store. */
 bool passed_find(const char *command, const char *but, char out[PATH_MAX]);
+
+/* ---- passes in CI ----
+ *
+ * A job publishes the store's runs/, and a passing run is not there. So a pass leaves a receipt: a run file that has
+ * only the command, the commit and the time. It is none of the store's runs either, but drd triage counts it. */
+
+#define PASSED_RECEIPT_WORDS "this file only notes that a run passed"
+
+/* Whether a CI system named the run's commit. */
+bool passed_needs_receipt(struct store *run);
+bool passed_receipt_write(struct store *run, struct drd_error *e);
+bool passed_is_receipt(struct store *s);
+
+/* A search or a series keeps a run because it failed, so such runs give no rate. Other runs have this fact. */
+#define PASSED_SAMPLE_FACT "sample"
+#define PASSED_SAMPLE_ALWAYS "always"
+#define PASSED_SAMPLE_BY_RECEIPT "by receipt" /* The run is a sample only if a pass would have left a receipt. */
+bool passed_is_sample(struct store *s);
 
 #endif

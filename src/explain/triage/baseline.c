@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "fingerprint/fingerprint.h"
+#include "triage/history.h"
 #include "triage/known.h"
 #include "util/alloc.h"
 
@@ -104,11 +105,13 @@ static bool is_known(const struct triage_group *g, const struct known *k)
     return is_any_known;
 }
 
-static void word_check(struct triage *t, const char *word, unsigned line)
+static bool word_is_used(struct triage *t, const char *word)
 {
-    if (is_current(t, word) || known_before(t, word) || is_alias(t, word))
-        return;
+    return is_current(t, word) || known_before(t, word) || is_alias(t, word);
+}
 
+static void unused_note(struct triage *t, const char *word, unsigned line)
+{
     const long algorithm = strtol(word, NULL, 10);
     if (algorithm != FINGERPRINT_ALGORITHM && algorithm != FINGERPRINT_BEFORE) {
         t->other_algorithm += t->groups > 0;
@@ -127,20 +130,39 @@ char *triage_unused_text(const struct triage *t, const struct triage_unused *u)
     return xasprintf("%s:%u matches none of these %zu runs", t->baseline, u->line, judged);
 }
 
+static void group_check(const struct triage *t, struct triage_group *g, const struct known *k)
+{
+    g->known |= is_known(g, k);
+    if (!g->known) {
+        g->similar = known_similar(k, &g->least->result);
+        return;
+    }
+
+    const struct known_note *line = NULL;
+    for (size_t run = 0; run < g->runs; run++) {
+        g->warning = g->warning ?: known_warning(k, &g->run[run]->result);
+        line = line ?: known_rate_line(k, &g->run[run]->result);
+    }
+    if (line && triage_is_failure(t, g))
+        history_rate_check(t, g, line);
+    g->known = !g->rate.is_worse;
+}
+
 bool triage_known(struct triage *t, const char *file, struct drd_error *e)
 {
     struct known k;
     if (!known_read(&k, file, e))
         return false;
     t->baseline = file;
-    for (size_t i = 0; i < k.words; i++)
-        word_check(t, k.word[i], k.line[i]);
-    for (size_t i = 0; i < t->groups; i++) {
-        struct triage_group *g = &t->group[i];
-        g->known |= is_known(g, &k);
-        for (size_t run = 0; g->known && !g->warning && run < g->runs; run++)
-            g->warning = known_warning(&k, &g->run[run]->result);
+    for (size_t first = 0, next = 0; first < k.words; first = next) {
+        bool is_used = false;
+        for (; next < k.words && k.line[next].number == k.line[first].number; next++)
+            is_used |= word_is_used(t, k.word[next]);
+        if (!is_used)
+            unused_note(t, k.word[first], k.line[first].number);
     }
+    for (size_t i = 0; i < t->groups; i++)
+        group_check(t, &t->group[i], &k);
     known_fini(&k);
     if (t->groups)
         qsort(t->group, t->groups, sizeof *t->group, triage_by_importance);

@@ -160,6 +160,8 @@ static void terminate(struct triage_result *r)
     END(node);
     END(event);
     END(rule_event);
+    END(second);
+    END(symptom);
     END(before);
     END(aliases);
     END(weak_aliases);

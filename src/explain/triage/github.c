@@ -105,11 +105,17 @@ static void put_place(const struct triage_run *run, FILE *out)
     fprintf(out, ",line=%s,", line + 1);
 }
 
+static void put_history_row(const char *label, const char *text, FILE *out)
+{
+    fprintf(out, "%%0A%s: ", label);
+    escape_annotation(text, out);
+}
+
 static void put_group(const struct triage *t, const struct triage_group *g, FILE *out)
 {
     const struct triage_result *r = &g->least->result;
     char share[64], line[2 * PATH_MAX];
-    bool fresh = !strcmp(triage_state(t, g), "new");
+    bool fresh = triage_is_failure(t, g) && !g->known;
     triage_share(t, g, share, sizeof share);
     triage_reproduce(g->least, line, sizeof line);
     fprintf(out, "::%s ", fresh ? "error" : "warning");
@@ -130,6 +136,7 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
         fputs("%0ACause: ", out);
         escape_annotation(r->shown.cause, out);
     }
+    triage_history_put(t, g, put_history_row, out);
     fprintf(out, "%%0A%s%s%%0A", share, g->flaky ? ", flaky" : "");
     escape_annotation(line, out);
     fputs("%0AFingerprint ", out);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "conclude/reproduce.h"
+#include "triage/history.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -120,7 +121,7 @@ void triage_group_all(struct triage *t)
     for (size_t i = 0; i < t->runs; i++) {
         const struct triage_result *r = &t->run[i].result;
         t->count[r->kind]++;
-        t->unseen += r->kind == TRIAGE_HEALTHY && !r->judged;
+        t->unseen += r->kind == TRIAGE_HEALTHY && !r->judged && !r->is_receipt;
         *ARRAY_ADD(all, count) = &t->run[i];
         for (size_t k = 0; k < t->run[i].others; k++)
             *ARRAY_ADD(all, count) = &t->run[i].other[k];
@@ -130,6 +131,7 @@ void triage_group_all(struct triage *t)
 
     group_all(t, all, count);
     mark_flaky(t, all, count);
+    history_commits_find(t);
     free(all);
     if (t->groups)
         qsort(t->group, t->groups, sizeof *t->group, triage_by_importance);
@@ -200,7 +202,25 @@ void triage_share(const struct triage *t, const struct triage_group *g, char *ou
 
 const char *triage_state(const struct triage *t, const struct triage_group *g)
 {
-    return !triage_is_failure(t, g) ? "rule" : g->known ? "known" : "new";
+    if (!triage_is_failure(t, g))
+        return "rule";
+    if (g->rate.is_worse)
+        return "worse";
+    return g->known ? "known" : "new";
+}
+
+void triage_history_put(const struct triage *t, const struct triage_group *g, triage_row_put *put, FILE *out)
+{
+    char *commits = history_commits_text(g);
+    char *rate = history_rate_text(t, g);
+    if (*commits)
+        put("Commits", commits, out);
+    if (*rate)
+        put("Rate", rate, out);
+    if (g->similar)
+        put("Similar", g->similar, out);
+    free(commits);
+    free(rate);
 }
 
 const char *triage_group_proof(const struct triage_group *g)

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "triage/known.h"
 #include "util/json.h"
 
 static void json_fingerprint(struct json_writer *j, const struct triage_result *r)
@@ -53,6 +54,24 @@ static void json_cause(struct json_writer *j, const struct triage_result *r)
     jw_put_text(j, "event", r->event);
 }
 
+static void json_history(struct json_writer *j, const struct triage_group *g)
+{
+    jw_put_string(j, "first_commit", g->commits.first);
+    jw_put_string(j, "last_commit", g->commits.last);
+    if (g->similar)
+        jw_put_string(j, "similar", g->similar);
+    if (!g->rate.accepted.runs)
+        return;
+
+    jw_put_object(j, "rate");
+    jw_put_uint(j, "failed", g->rate.seen.failed);
+    jw_put_uint(j, "runs", g->rate.seen.runs);
+    jw_put_string(j, "since", g->rate.since);
+    jw_put_uint(j, "accepted_failed", g->rate.accepted.failed);
+    jw_put_uint(j, "accepted_runs", g->rate.accepted.runs);
+    jw_end(j);
+}
+
 static void json_group(struct json_writer *j, const struct triage *t, const struct triage_group *g)
 {
     const struct triage_result *r = &g->least->result;
@@ -65,6 +84,9 @@ static void json_group(struct json_writer *j, const struct triage *t, const stru
     if (g->warning)
         jw_put_string(j, "warning", g->warning);
     jw_put_string(j, "title", r->title);
+    char *accepting = known_line(r);
+    jw_put_string(j, "known_line", accepting);
+    free(accepting);
     jw_put_array(j, "tests");
     for (size_t i = 0; i < g->runs; i++) {
         if (triage_test_is_first(g, i))
@@ -82,6 +104,7 @@ static void json_group(struct json_writer *j, const struct triage *t, const stru
     jw_put_uint(j, "count", g->runs);
     jw_put_text(j, "first_seen", g->run[0]->result.started);
     jw_put_text(j, "last_seen", g->run[g->runs - 1]->result.started);
+    json_history(j, g);
     jw_put_string(j, "smallest", g->least->name);
     triage_reproduce(g->least, line, sizeof line);
     jw_put_string(j, "reproduce", line);

@@ -17,6 +17,7 @@
 #include "proof/proof.h"
 #include "simulate/simulate.h"
 #include "store/commit.h"
+#include "store/passed.h"
 #include "store/store.h"
 #include "triage/before.h"
 #include "triage/known.h"
@@ -99,6 +100,7 @@ static void read_facts(struct judged *j)
     struct triage_result *out = j->out;
     store_fact(j->store, "command", out->command, sizeof out->command);
     store_fact(j->store, "started", out->started, sizeof out->started);
+    out->is_sample = passed_is_sample(j->store);
     out->is_overcharged = store_fact(j->store, SIMULATE_CHARGED_FACT, NULL, 0);
     for (size_t i = 0; i < j->count; i++)
         out->events += j->process[i].events;
@@ -114,6 +116,16 @@ static void rule_tell(struct judged *j)
         verdict_event(&c->verdict, &b->at, j->out->rule_event, sizeof j->out->rule_event);
 }
 
+static void fingerprint_take_over(struct triage_result *out, const struct verdict_fingerprint *f)
+{
+    snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", f->algorithm, f->value);
+    text_copy(f->text, out->fingerprint_text, sizeof out->fingerprint_text);
+    if (*f->second)
+        snprintf(out->second, sizeof out->second, "%d:%s", f->algorithm, f->second);
+    if (*f->symptom)
+        snprintf(out->symptom, sizeof out->symptom, "%d:%s", f->algorithm, f->symptom);
+}
+
 static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
 {
     const struct verdict_fingerprint *f = &j->conclusion->verdict.fingerprint;
@@ -125,8 +137,7 @@ static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
     const bool is_difference = states_are_verdict(&j->conclusion->verdict); /* It has had no other name. */
     const bool is_probed = !is_difference && conclusion_read_unprobed(&unprobed, j->conclusion, run);
     out->needs_probes = is_probed && !unprobed.verdict.fingerprint.algorithm;
-    snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", f->algorithm, f->value);
-    snprintf(out->fingerprint_text, sizeof out->fingerprint_text, "%s", f->text);
+    fingerprint_take_over(out, f);
     snprintf(out->aliases, sizeof out->aliases, "%s", j->conclusion->aliases);
     text_copy(j->conclusion->weak_aliases, out->weak_aliases, sizeof out->weak_aliases);
     if (!is_difference && !out->is_promise && !j->conclusion->verdict.exhaustion && triage_before(is_probed ? &unprobed : j->conclusion, run, &before))
@@ -179,7 +190,8 @@ static void tell_also(struct judged *j)
         snprintf(out->place, sizeof out->place, "%.255s:%u", told->file, told->line);
     text_copy(told ? told->message : "", out->message, sizeof out->message);
     out->is_data_race = told && told->race;
-    out->is_by_source = told && told->mark && (out->kind == TRIAGE_CHECK || out->kind == TRIAGE_CRASH);
+    const bool has_source = (told && (told->mark || told->statement.shape)) || c->crash_site.statement.shape;
+    out->is_by_source = has_source && (out->kind == TRIAGE_CHECK || out->kind == TRIAGE_CRASH);
     uint64_t more = c->failure.more;
     for (size_t i = 0; i < c->failure.items; i++) {
         const struct failure_item *item = &c->failure.item[i];
@@ -350,6 +362,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     out->is_provisional = verdict_gap(&c->verdict, GAP_ANSWER_CUT_SHORT) || (c->verdict.hangs && c->verdict.hangs->is_incomplete);
     out->is_provisional |= c->probe_error.exit_code != 0;
     out->is_familiar = c->is_familiar;
+    out->has_others = c->verdict.others;
     record_tell(j);
     if (c->verdict.outcome == RUN_UNCHECKED) {
         broken(out, verdict_unchecked(&c->verdict));
@@ -384,7 +397,7 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
     struct triage_result *out = j->out;
     memset(out, 0, sizeof *out); /* The cache stores the padding too. */
     out->kind = TRIAGE_CHECK;
-    out->is_other = out->located = out->red = true;
+    out->is_other = out->has_others = out->located = out->red = true;
     out->judged = first->judged;
     out->raft_seen.reach = first->raft_seen.reach;
     out->raft_seen.need = first->raft_seen.need;
@@ -395,8 +408,7 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
     memcpy(out->started, first->started, sizeof out->started);
     memcpy(out->command, first->command, sizeof out->command);
     memcpy(out->commit, first->commit, sizeof out->commit);
-    snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", test->fingerprint.algorithm, test->fingerprint.value);
-    text_copy(test->fingerprint.text, out->fingerprint_text, sizeof out->fingerprint_text);
+    fingerprint_take_over(out, &test->fingerprint);
     text_copy(test->aliases, out->aliases, sizeof out->aliases);
     text_copy(test->weak_aliases, out->weak_aliases, sizeof out->weak_aliases);
 
@@ -617,6 +629,13 @@ static size_t judge_store(const char *path, struct store *store, bool where, con
     bool good = false;
     memset(out, 0, sizeof *out);
     out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+    if (passed_is_receipt(store)) {
+        read_facts(&j);
+        out->kind = TRIAGE_HEALTHY;
+        out->is_receipt = true;
+        text_copy(PASSED_RECEIPT_WORDS, out->note, sizeof out->note);
+        return count;
+    }
     if (store_processes(store, &j.process, &j.count, &e)) {
         read_facts(&j);
         run.process = j.process;

@@ -63,6 +63,13 @@ void junit_failure(const struct triage_run *run, const char *text, FILE *out)
     free(attachment);
 }
 
+void junit_known(const struct triage_result *r, FILE *out)
+{
+    char *message = xasprintf("known: %s  %s", r->fingerprint, r->title);
+    junit_element("skipped", NULL, message, NULL, out);
+    free(message);
+}
+
 /* ---- the report of drd triage ---- */
 
 static void line(const char *label, const char *value, FILE *out)
@@ -89,6 +96,7 @@ static char *group_text(const struct triage *t, const struct triage_group *g)
     line("Proof", triage_group_proof(g), out);
     triage_share(t, g, text, sizeof text);
     fprintf(out, "Seen: %s%s\n", text, g->flaky ? ", flaky: the same test also passes" : "");
+    triage_history_put(t, g, line, out);
     triage_reproduce(g->least, text, sizeof text);
     line("Reproduce", text, out);
     line("Fingerprint", r->fingerprint, out);
@@ -116,7 +124,7 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
     char *text = group_text(t, g);
     open_case(r->kind, r->title, r->fingerprint, out);
     if (failed && g->known)
-        junit_element("skipped", NULL, "known", NULL, out);
+        junit_known(r, out);
     if (failed && !g->known)
         junit_failure(g->least, text, out);
     else

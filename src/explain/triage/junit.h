@@ -14,5 +14,7 @@ void junit_case_begin(const char *class, const char *name, double seconds, FILE 
 void junit_element(const char *element, const char *type, const char *message, const char *text, FILE *out);
 /* Writes the failure of a run, and attaches the run file if it is below the job's directory. */
 void junit_failure(const struct triage_run *run, const char *text, FILE *out);
+/* Marks the current case as skipped for a known failure. */
+void junit_known(const struct triage_result *r, FILE *out);
 
 #endif

@@ -74,6 +74,11 @@ static void item(const char *label, const char *text, bool code, FILE *out)
     fputc('\n', out);
 }
 
+static void history_item(const char *label, const char *text, FILE *out)
+{
+    item(label, text, false, out);
+}
+
 static void put_group(const struct triage *t, const struct triage_group *g, FILE *out)
 {
     const struct triage_result *r = &g->least->result;
@@ -98,6 +103,7 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
     item("Seen", text, false, out);
     item("First", g->run[0]->result.started, false, out);
     item("Last", g->run[g->runs - 1]->result.started, false, out);
+    triage_history_put(t, g, history_item, out);
     if (g->flaky)
         item("Flaky", "the same test also passes at the same commit", false, out);
     item("Smallest run", g->least->name, true, out);

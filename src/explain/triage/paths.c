@@ -143,6 +143,7 @@ void triage_fini(struct triage *t)
         free(t->group[i].run);
         free(t->group[i].screen);
         free(t->group[i].warning);
+        free(t->group[i].similar);
     }
     for (size_t i = 0; i < t->runs; i++)
         free(t->run[i].other);

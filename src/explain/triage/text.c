@@ -4,11 +4,13 @@
 #include "sections/raft.h"
 #include "triage/triage.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "doc/fold.h"
 #include "triage/kind_title.h"
+#include "triage/known.h"
 #include "util/secret.h"
 #include "verdict/verdict.h"
 
@@ -27,6 +29,14 @@ static void print_row(const char *label, const char *value, FILE *out)
     print_label(label, out);
     escape_terminal(value, out);
     fputc('\n', out);
+}
+
+static void print_history_row(const char *label, const char *value, FILE *out)
+{
+    char upper[16] = "";
+    for (size_t i = 0; label[i] && i + 1 < sizeof upper; i++)
+        upper[i] = (char)toupper((unsigned char)label[i]);
+    print_row(upper, value, out);
 }
 
 static void print_seen(const struct triage_group *g, FILE *out)
@@ -116,17 +126,18 @@ static void print_group(const struct triage *t, const struct triage_group *g, co
 {
     static const struct {
         const char *state, *label;
-    } label[] = {{"new", "NEW  "}, {"known", "KNOWN"}, {"rule", "RULE "}};
+    } label[] = {{"new", "NEW  "}, {"worse", "WORSE"}, {"known", "KNOWN"}, {"rule", "RULE "}};
     char share[64], line[2 * PATH_MAX];
     const char *state = triage_state(t, g);
     triage_share(t, g, share, sizeof share);
     for (size_t i = 0; i < sizeof label / sizeof *label; i++)
         if (!strcmp(label[i].state, state))
-            fprintf(out, "%s%s%s  ", i ? style->warn : style->bad, label[i].label, style->plain);
+            fprintf(out, "%s%s%s  ", triage_is_failure(t, g) && !g->known ? style->bad : style->warn, label[i].label, style->plain);
     fprintf(out, "%s%s%s  %s%s\n", style->strong, g->least->result.fingerprint, style->plain, share,
             g->flaky ? ", flaky: the same test also passes" : "");
     print_what(g, out);
     print_seen(g, out);
+    triage_history_put(t, g, print_history_row, out);
     print_runs(g, t->all_runs ? g->runs : RUNS_SHOWN, out);
     triage_reproduce_briefly(g->least, line, sizeof line);
     print_row("REPRODUCE", line, out);
@@ -171,6 +182,28 @@ static void print_unused(const struct triage *t, const struct verdict_style *sty
     }
 }
 
+/* A job's log is all that somebody may have who wants to accept its failures. */
+static void print_accepting(const struct triage *t, FILE *out)
+{
+    size_t count = 0;
+    for (const struct triage_group *g = t->group; t->baseline && g < t->group + t->groups; g++) {
+        if (!triage_is_failure(t, g) || g->known || g->rate.is_worse)
+            continue;
+        if (!count++) {
+            fputs("To accept a new failure, add its line to ", out);
+            escape_terminal(t->baseline, out);
+            fputs(":\n", out);
+        }
+        char *line = known_line(&g->least->result);
+        fputs("   ", out);
+        escape_terminal(line, out);
+        fputc('\n', out);
+        free(line);
+    }
+    if (count)
+        fputc('\n', out);
+}
+
 /* Lines of the baseline to be replaced: an old one may stand for several failures, and hides what becomes known by it next. */
 static void print_lines(const struct triage *t, FILE *out)
 {
@@ -192,11 +225,15 @@ static void print_lines(const struct triage *t, FILE *out)
 
 static void print_sum(const struct triage *t, const struct verdict_style *style, FILE *out)
 {
-    size_t fresh = triage_new(t), failures = 0;
-    for (size_t i = 0; i < t->groups; i++)
+    size_t fresh = triage_new(t), failures = 0, worse = 0;
+    for (size_t i = 0; i < t->groups; i++) {
         failures += triage_is_failure(t, &t->group[i]);
+        worse += t->group[i].rate.is_worse;
+    }
     fprintf(out, "%s%zu run%s, %zu failure%s, %zu new%s", fresh ? style->bad : style->good, t->runs, t->runs == 1 ? "" : "s",
-            failures, failures == 1 ? "" : "s", fresh, style->plain);
+            failures, failures == 1 ? "" : "s", fresh - worse, style->plain);
+    if (worse)
+        fprintf(out, ", %s%zu worse%s", style->bad, worse, style->plain);
     if (run_outcome_count(t->count, RUN_UNCHECKED))
         fprintf(out, ", %zu unchecked", run_outcome_count(t->count, RUN_UNCHECKED));
     for (size_t k = 0, shown = 0; k < TRIAGE_KINDS; k++)
@@ -233,5 +270,6 @@ void triage_text(const struct triage *t, const struct verdict_style *style, FILE
     print_broken(t, style, out);
     print_warnings(t, style, out);
     print_unused(t, style, out);
+    print_accepting(t, out);
     print_sum(t, style, out);
 }

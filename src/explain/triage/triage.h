@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #include "util/error.h"
+#include "util/rates.h"
 #include "verdict/seen.h"
 
 /* What a run is, the worst first: a run is one of them, the first that fits. */
@@ -53,6 +54,8 @@ struct triage_result {
     char word[16];                        /* of drd ls; "" for a broken run */
     char fingerprint[TRIAGE_FINGERPRINT]; /* "2:0917eb-T01"; "" for a run that is healthy or broken */
     char fingerprint_text[256];           /* what it is made of */
+    char second[TRIAGE_FINGERPRINT];      /* an alias that a known line should have too (verdict.h); "" none */
+    char symptom[8];                      /* "4:09": how the fingerprints of similar failures begin; "" none */
     char before[TRIAGE_FINGERPRINT];      /* by the algorithm before, as old lists of known failures have it; "" none */
     char aliases[TRIAGE_ALIASES];         /* values that an earlier DRD gave the run, with blanks between */
     char weak_aliases[TRIAGE_ALIASES];    /* the aliases that a different failure may have too */
@@ -73,7 +76,7 @@ struct triage_result {
     char message[256];                    /* the error message; "" */
     char waits_at[300];                   /* if `is_cut_off`: the line at which the test waits, or the function in which it polls; "" */
     char also[1200];                      /* other tests that failed in this run, a line each: "TestB: b_test.go:20: value lost" */
-    char command[256], commit[96];        /* the recorded command; the commit that the CI system named, or "" */
+    char command[256], commit[96];        /* the recorded command; its commit (store/commit.h), or "" */
     bool red;                             /* the recorded command failed */
     bool judged;                          /* the verdict is not "unknown" */
     bool is_autopsy;                      /* it was made from data directories, and cannot be replayed */
@@ -93,6 +96,9 @@ struct triage_result {
     bool is_familiar;                     /* it was not replayed for its moment and waits, and may lack aliases */
     bool is_by_source;                    /* its fingerprint depends on the text of its check */
     bool is_other;                        /* it is not the run's first result */
+    bool has_others;                      /* the run has further failures */
+    bool is_sample;                       /* it was kept whatever its outcome, so it counts for a rate */
+    bool is_receipt;                      /* it only notes that a run passed (store/passed.h) */
     bool needs_probes;                    /* without probed facts the run has no fingerprint */
     struct triage_shown shown;
     unsigned nodes;                       /* that spoke Raft */
@@ -110,6 +116,22 @@ struct triage_run {
     size_t others;
 };
 
+/* The commits that show a failure, among those of all runs. The names are borrowed from the runs. */
+struct triage_commits {
+    const char *first, *last; /* NULL: no run of the failure has a commit */
+    const char *appeared;     /* the latest commit that shows it after some that do not; or NULL */
+    size_t absent_before;     /* the number of those */
+    size_t absent_after;      /* commits after the last */
+};
+
+/* How often a known failure occurs, if its line states a rate. */
+struct triage_rate {
+    unsigned line;
+    struct rate accepted, seen;
+    const char *since; /* the first commit of the runs that show a higher rate; or NULL */
+    bool is_worse;     /* The group does not count as known then. */
+};
+
 /* Runs with one fingerprint. */
 struct triage_group {
     struct triage_run **run;  /* in the order of their start */
@@ -117,6 +139,9 @@ struct triage_group {
     struct triage_run *least; /* the smallest run, of the worst kind in the group */
     bool known, flaky;
     char *warning; /* owned: only a weak alias makes it known; NULL otherwise */
+    char *similar; /* owned: known_similar of a new failure */
+    struct triage_commits commits;
+    struct triage_rate rate;
     char *screen; /* owned: the first screen of `least` (triage_screens_read); NULL: none */
 };
 
@@ -165,6 +190,7 @@ struct store *triage_open(const char *path, struct triage_result *out);
 /* The same, for one who wants to see what the verdict is made from. */
 struct store_process;
 struct known;
+struct known_note;
 struct raft_fact;
 struct raft_model;
 
@@ -255,7 +281,7 @@ char *triage_unused_text(const struct triage *t, const struct triage_unused *u);
 bool triage_covers(const struct triage_line *line, const struct triage_group *g);
 /* Whether the run is the first of its group in which this test failed. False, too, where its test has no name. */
 bool triage_test_is_first(const struct triage_group *g, size_t run);
-/* Groups that are failures and not known. */
+/* Groups that are failures, and are not known or have become worse. */
 size_t triage_new(const struct triage *t);
 bool triage_is_failure(const struct triage *t, const struct triage_group *g);
 /* What re-executions said of the cause, from the first run that keeps it; "": none does. */
@@ -266,11 +292,14 @@ int triage_exit(const struct triage *t);
 /* The line to copy that shows it again. */
 void triage_reproduce(const struct triage_run *r, char *out, size_t size);
 void triage_reproduce_briefly(const struct triage_run *r, char *out, size_t size); /* for a screen */
+/* Gives each row about the group's history to `put`: its commits, its rate and a similar known line. */
+typedef void triage_row_put(const char *label, const char *text, FILE *out);
+void triage_history_put(const struct triage *t, const struct triage_group *g, triage_row_put *put, FILE *out);
 /* The next line of `also`, cut off its end; NULL: no more. `rest` begins as the text. */
 const char *triage_also(const char **rest, char *line, size_t size);
 /* "3 of 40 runs" */
 void triage_share(const struct triage *t, const struct triage_group *g, char *out, size_t size);
-/* "new", "known", "rule" */
+/* "new", "worse", "known", "rule" */
 const char *triage_state(const struct triage *t, const struct triage_group *g);
 
 /* What people and programs read of it. All of them only write to `out`. */

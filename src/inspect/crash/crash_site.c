@@ -4,6 +4,8 @@
 #include <stdlib.h>
 
 #include "crash/last_output.h"
+#include "replay/stack.h"
+#include "source/statement.h"
 #include "store/derived.h"
 #include "util/alloc.h"
 #include "util/json.h"
@@ -37,6 +39,8 @@ bool crash_site_load(struct crash_site *out, struct store *s, uint32_t process)
         jr_text_copy(stored, "message", out->message, sizeof out->message);
         out->message_event = jr_uint(stored, "message_event");
         jr_text_copy(stored, "identity", out->identity, sizeof out->identity);
+        out->statement =
+            (struct statement_mark){(uint32_t)jr_uint(stored, "statement"), (uint32_t)jr_uint(stored, "shape")};
     }
     json_decref(stored);
     free(text);
@@ -64,6 +68,8 @@ static void site_store(const struct crash_site *site, struct store *s, uint32_t 
     jw_put_string(&j, "message", site->message);
     jw_put_uint(&j, "message_event", site->message_event);
     jw_put_string(&j, "identity", site->identity);
+    jw_put_uint(&j, "statement", site->statement.text);
+    jw_put_uint(&j, "shape", site->statement.shape);
     jw_end(&j);
     fclose(out);
 
@@ -76,11 +82,13 @@ struct seeking {
     struct last_output output;
     int status;
     struct crash_site site;
+    bool is_stack_full; /* A recursion overflows its stack at any line. */
 };
 
 static void stack_see(void *context, const struct stack *stack)
 {
     struct seeking *k = context;
+    k->is_stack_full = stack->frames == FRAMES_MAX;
     if (!crash_site_place(&k->site, stack, &k->output, k->status))
         k->site = (struct crash_site){0};
 }
@@ -91,8 +99,11 @@ bool crash_site_seek(struct store *s, const struct store_process *process, size_
     struct seeking k = {.status = status};
     last_output_read(&k.output, s, p, status);
     /* A replay that fails here may succeed on another machine, so the run stores no failure. */
-    if (replay_frames_visit(s, process, processes, p->number, k.output.event, stack_see, &k))
+    if (replay_frames_visit(s, process, processes, p->number, k.output.event, stack_see, &k)) {
+        if (!k.is_stack_full)
+            k.site.statement = statement_read(s, p, &k.site.place);
         site_store(&k.site, s, p->number);
+    }
     last_output_fini(&k.output);
     return crash_site_load(&k.site, s, p->number) && k.site.process;
 }

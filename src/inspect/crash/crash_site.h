@@ -6,6 +6,7 @@
 #ifndef DRD_CRASH_CRASH_SITE_H
 #define DRD_CRASH_CRASH_SITE_H
 
+#include "failure/statement.h"
 #include "replay/frames.h"
 
 struct crash_site {
@@ -16,7 +17,8 @@ struct crash_site {
     bool is_assertion; /* The code there reported its own file or line. */
     char message[400]; /* the line that it printed; may be empty */
     uint64_t message_event;
-    char identity[600]; /* what tells it from other crashes: functions and constants, or else addresses */
+    struct statement_mark statement; /* at `place` */
+    char identity[600];              /* what tells it from other crashes: functions and constants, or else addresses */
 };
 
 /* False if no replay has looked at this process yet. */

@@ -7,7 +7,9 @@
 
 #include "failure/node_list.h"
 #include "failure/test_source.h"
+#include "program/owner.h"
 #include "source/files.h"
+#include "source/statement.h"
 #include "store/derived.h"
 #include "syntax/scan.h"
 #include "util/alloc.h"
@@ -220,6 +222,29 @@ static bool needs_mark(const struct store_process *process, size_t count, const 
     return item->line && phrase_is_common(*item->whole ? item->whole : phrase) && !failure_is_go_timeout(item);
 }
 
+/* The fingerprint of such an item would have the name of its function. A test's own check keeps that name: tests
+ * often have equal checks, and the test's name already says which one failed. */
+static bool needs_statement(const struct failure_item *item)
+{
+    if (!item->line || !*item->function || item->race || failure_is_go_timeout(item))
+        return false;
+    if (item->kind == FAILURE_ASSERTION && *item->test && code_is_of_test(item->file, item->function))
+        return false;
+
+    /* A recursion overflows its stack at any line. */
+    size_t calls = 0;
+    for (size_t i = 0; i < item->stack.frames; i++)
+        calls += text_is(item->stack.frame[i].function, item->function);
+    return calls < 2;
+}
+
+static void statement_take(struct store *s, const struct store_process *p, struct failure_item *item)
+{
+    const struct replay_frame place = replay_frame_at(item->function, item->file, item->line);
+    if (p)
+        item->statement = statement_read(s, p, &place);
+}
+
 bool check_marks_read(struct failure *f, struct store *s, const struct store_process *process, size_t count)
 {
     if (!f->items)
@@ -230,13 +255,18 @@ bool check_marks_read(struct failure *f, struct store *s, const struct store_pro
     bool has_marks = false;
     struct failure_item *item;
     for (size_t i = 0; (item = item_at(f, i)); i++) {
-        if (!needs_mark(process, count, item))
-            continue;
-        item->mark = stored_mark(stored, item, '=');
-        item->former_mark = stored_mark(stored, item, '~');
-        if (!is_final)
-            mark_read(s, process, count, item);
-        has_marks |= item->mark != 0;
+        if (needs_mark(process, count, item)) {
+            item->mark = stored_mark(stored, item, '=');
+            item->former_mark = stored_mark(stored, item, '~');
+            if (!is_final)
+                mark_read(s, process, count, item);
+        }
+        if (needs_statement(item)) {
+            item->statement = (struct statement_mark){stored_mark(stored, item, '+'), stored_mark(stored, item, '#')};
+            if (!is_final)
+                statement_take(s, store_process_find(process, count, item->process), item);
+        }
+        has_marks |= item->mark || item->statement.shape;
     }
     free(stored);
     return has_marks && !is_final;
@@ -253,6 +283,10 @@ void check_marks_store(const struct failure *f, struct store *s)
             fprintf(out, "%08x=%08x ", key_of(item), item->mark);
         if (item->former_mark)
             fprintf(out, "%08x~%08x ", key_of(item), item->former_mark);
+        if (item->statement.text)
+            fprintf(out, "%08x+%08x ", key_of(item), item->statement.text);
+        if (item->statement.shape)
+            fprintf(out, "%08x#%08x ", key_of(item), item->statement.shape);
     }
     fclose(out);
     derived_replace(s, DERIVED_NONE, NULL, 0, FAILURE_MARKS_FACT, text, NULL);

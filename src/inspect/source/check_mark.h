@@ -10,8 +10,8 @@ uint32_t check_mark(const char *path, const char *text, unsigned line);
 /* The same as earlier releases made it: some comments counted, and logs did. */
 uint32_t check_mark_former(const char *text, unsigned line);
 
-/* Sets the mark of each item that needs one. The run's stored marks come first, and a finished recording gets no
- * others. True if marks were read from this machine's files, and so should be stored. */
+/* Sets the mark and the statement of each item that needs them. The run's stored marks come first, and a finished
+ * recording gets no others. True if marks were read from this machine's files, and so should be stored. */
 bool check_marks_read(struct failure *f, struct store *s, const struct store_process *process, size_t count);
 /* The store must not be held. It may be open for reading. */
 void check_marks_store(const struct failure *f, struct store *s);

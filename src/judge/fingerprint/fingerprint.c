@@ -6,7 +6,7 @@
  * marks the same mistake is seen by other means. Without a cause, the property and how its sides differ are all there is.
  *
  * Where Raft is well, it is the test, the words that name its failure, and the program's frame. How it ended says more only where
- * there are no such words. A time-out with a known cause is the same in whichever test it strikes.
+ * there are no such words. With the source at hand, the statement takes the frame's place (statement_name.h). A time-out with a known cause is the same in whichever test it strikes.
  *
  * A stall that explains a failure is named like a broken rule: by its class, its shape and its program. The value that the failure would
  * have without the stall is kept as an alias, because lists of known failures hold it. */
@@ -23,6 +23,7 @@
 
 #include "cause/cause.h"
 #include "failure/node_list.h"
+#include "fingerprint/statement_name.h"
 #include "fingerprint/waited.h"
 #include "incident/incident.h"
 #include "simulate/simulate.h"
@@ -35,6 +36,7 @@
 void fingerprint_make(const char *text, const char *suffix, struct verdict_fingerprint *out)
 {
     out->algorithm = FINGERPRINT_ALGORITHM;
+    *out->second = *out->symptom = '\0';
     snprintf(out->text, sizeof out->text, "%s", text);
     uint64_t hash = XXH3_64bits(out->text, strlen(out->text));
     snprintf(out->value, sizeof out->value, "%06" PRIx64 "-%s", hash & 0xffffff, suffix);
@@ -204,6 +206,7 @@ struct subject {
     bool has_timed_out;              /* somebody ended the command */
     bool is_first_version;           /* of this algorithm, which used the whole command line and the cut message */
     bool is_earlier_version;         /* the first or second, which used line numbers, and no test for Go's timeout */
+    bool lacks_place;                /* Only the symptom is named. */
     bool has_former_mark;            /* Comments and logs counted for the mark of a check. */
 };
 
@@ -265,6 +268,8 @@ static void item_parts(struct parts *p, const struct subject *n)
     const struct failure_race *race = n->is_first_version ? NULL : failure_race(&n->c->failure, n->item);
     if (race)
         race_parts(p, race);
+    if (n->lacks_place)
+        *p->where = '\0';
 }
 
 static void parts_write(const struct parts *p, const char *kind, const char *suffix, struct verdict_fingerprint *out)
@@ -399,6 +404,19 @@ static void name_with_aliases(name_fn name, struct subject n, struct verdict_fin
     }
 }
 
+/* `out` has the name by function. */
+static void name_after_statement(name_fn name, struct subject n, struct verdict_fingerprint *out, char *aliases,
+                                 char *weak)
+{
+    if (!n.item || !*place_of(&n).function)
+        return;
+
+    struct statement_naming naming = {n.item->statement, .is_assertion = n.item->kind == FAILURE_ASSERTION};
+    n.lacks_place = true;
+    name(&n, &naming.symptom);
+    statement_name(&naming, out, aliases, weak);
+}
+
 /* The name of a logged line stands for any error that follows it. */
 static void name_mistaken(name_fn name, struct subject n, const struct verdict_fingerprint *own, char *aliases,
                           char *weak)
@@ -422,6 +440,7 @@ static void name_failure(name_fn name, struct conclusion *c, const struct conclu
     struct subject n = {c, run, c->item, rule, .has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT};
     name_with_aliases(name, n, &c->verdict.fingerprint, c->aliases);
     name_mistaken(name, n, &c->verdict.fingerprint, c->aliases, c->weak_aliases);
+    name_after_statement(name, n, &c->verdict.fingerprint, c->aliases, c->weak_aliases);
     if (!c->failure.kill_notice)
         return;
 
@@ -441,9 +460,11 @@ void fingerprint_test(const struct conclusion *c, const struct conclusion_run *r
     struct verdict_fingerprint with_rule;
     name_with_aliases(name_check, n, &with_rule, aliases);
     name_mistaken(name_check, n, &with_rule, aliases, weak);
+    name_after_statement(name_check, n, &with_rule, aliases, weak);
     n.rule = NULL;
     name_with_aliases(name_check, n, out, aliases);
     name_mistaken(name_check, n, out, aliases, weak);
+    name_after_statement(name_check, n, out, aliases, weak);
     if (strcmp(with_rule.value, out->value) != 0)
         alias_append(aliases, &with_rule);
 }
@@ -544,21 +565,38 @@ void fingerprint_refine(struct conclusion *c, const struct verdict_fingerprint *
     c->verdict.fingerprint = *better;
 }
 
-static void crash_rename(struct conclusion *c, const struct conclusion_run *run, uint32_t process, const char *where,
+struct crash_place {
+    uint32_t process;
+    const char *where; /* its function, and perhaps more */
+    const char *function;
+    struct statement_naming naming;
+};
+
+static void crash_text_name(const struct parts *p, const char *where, const char *words, const char *suffix,
+                            struct verdict_fingerprint *out)
+{
+    char *text = xasprintf("crash; %s; %s; %s%s%s", p->how, p->who, where, *words ? "; " : "", words);
+    fingerprint_make_long(text, suffix, out);
+    free(text);
+}
+
+static void crash_rename(struct conclusion *c, const struct conclusion_run *run, struct crash_place place,
                          const char *words)
 {
     struct parts parts = {0};
-    const struct store_process *p = store_process_find(run->process, run->processes, process);
+    const struct store_process *p = store_process_find(run->process, run->processes, place.process);
     const char *suffix = strchr(c->verdict.fingerprint.value, '-');
     assert(p && suffix);
     ends_status(c->failure.endings.status[p - run->process], parts.how, sizeof parts.how);
     fingerprint_program(p->exe ? p->exe : "", parts.who, sizeof parts.who);
 
     struct verdict_fingerprint better;
-    char *text = xasprintf("crash; %s; %s; %s%s%s", parts.how, parts.who, where, *words ? "; " : "", words);
-    fingerprint_make_long(text, suffix + 1, &better);
-    free(text);
+    const size_t function = strcspn(place.function, "."); /* without a compiler's suffix */
+    const size_t skipped = strncmp(place.where, place.function, function) == 0 ? function : 0;
+    crash_text_name(&parts, place.where, words, suffix + 1, &better);
+    crash_text_name(&parts, place.where + skipped, words, suffix + 1, &place.naming.symptom);
     fingerprint_refine(c, &better);
+    statement_name(&place.naming, &c->verdict.fingerprint, c->aliases, c->weak_aliases);
 }
 
 /* A script's failure counts too, because the script may have expected the crash. */
@@ -574,7 +612,9 @@ void fingerprint_crash_site(struct conclusion *c, const struct conclusion_run *r
 
     /* The constants beside a throw depend on what the compiler has inlined. */
     const bool is_by_function = is_exception && site->place.line;
-    crash_rename(c, run, site->process, is_by_function ? site->place.function : site->identity, words);
+    const char *where = is_by_function ? site->place.function : site->identity;
+    const struct statement_naming naming = {site->statement, .is_assertion = site->is_assertion};
+    crash_rename(c, run, (struct crash_place){site->process, where, site->place.function, naming}, words);
 }
 
 /* The usual name has no numbers, and only the first word of a function. In C++, that word is the result's type. */
@@ -585,8 +625,9 @@ void fingerprint_libc_assertion(struct conclusion *c, const struct conclusion_ru
         return;
 
     char *function = xstrndup(item->function, strcspn(item->function, "("));
+    const struct statement_naming naming = {item->statement, .is_assertion = true};
     if (strchr(function, ' ') || strpbrk(item->message, "123456789"))
-        crash_rename(c, run, item->process, function, item->message);
+        crash_rename(c, run, (struct crash_place){item->process, function, function, naming}, item->message);
     free(function);
 }
 

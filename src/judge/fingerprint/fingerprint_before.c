@@ -109,6 +109,7 @@ void fingerprint_before_phrase(const struct raft_model *m, const char *text, cha
 void fingerprint_before_make(const char *text, const char *suffix, struct verdict_fingerprint *out)
 {
     out->algorithm = FINGERPRINT_BEFORE;
+    *out->second = *out->symptom = '\0';
     snprintf(out->text, sizeof out->text, "%s", text);
     uint64_t hash = XXH3_64bits(out->text, strlen(out->text));
     snprintf(out->value, sizeof out->value, "%06" PRIx64 "-%s", hash & 0xffffff, suffix);

@@ -67,6 +67,9 @@ struct verdict_fingerprint {
     int algorithm;  /* 0: there is none */
     char value[24]; /* "41c0a3-T07" */
     char text[256]; /* what the value is made of */
+    /* Only a failure that is named after its statement has these: fingerprint/statement_name.h. */
+    char second[24]; /* a value that survives other edits than `value` does; may be "" */
+    char symptom[3]; /* the first digits of each value for the same symptom */
 };
 
 struct why;

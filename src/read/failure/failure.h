@@ -11,6 +11,7 @@
 
 #include "failure/deaths.h"
 #include "failure/phrase.h"
+#include "failure/statement.h"
 #include "failure/workload.h"
 #include "store/store.h"
 #include "util/error.h"
@@ -81,6 +82,7 @@ struct failure_item {
     uint32_t former_mark;    /* as earlier releases made it, if that differs; else 0 */
     bool has_test_by_thread; /* `test` is only the name of a Rust thread: no runner has reported it. */
     struct failure_stack stack;
+    struct statement_mark statement; /* at its line, as source/check_mark.h sets it */
 };
 
 /* A part of the command that failed beside the failed tests: a step of a script, a build, or the command itself. */

@@ -34,6 +34,7 @@
 #include "store/live.h"
 #include "store/mask.h"
 #include "store/own_probes.h"
+#include "store/passed.h"
 #include "store/pack.h"
 #include "store/states_option.h"
 #include "store/watch_setting.h"
@@ -840,6 +841,7 @@ static bool set_facts(struct recorder *r, struct drd_error *e)
         mask_truncated(r->store, command, strlen(command));
     return store_fact_set(r->store, "command", command, e) && own_probes_save(r->store, e) &&
            states_option_save(r->store, e) &&
+           (!r->options->sample || store_fact_set(r->store, PASSED_SAMPLE_FACT, r->options->sample, e)) &&
            finish_fact_time(r->store, "started", e) &&
            store_fact_set(r->store, "drd_version", version_full(), e) && store_fact_set(r->store, "host", host.nodename, e) &&
            store_fact_set(r->store, "kernel", kernel, e) && store_fact_set(r->store, "spool", r->spool.dir, e) &&

@@ -37,6 +37,7 @@ struct recorder_options {
     const char *output;        /* path of the run file */
     struct node_list nodes;    /* programs that the recorder starts and stops itself */
     const char *only;          /* globs on program or node names, a line each, or NULL */
+    const char *sample;        /* the value of PASSED_SAMPLE_FACT (store/passed.h); NULL: the run is no sample */
     bool keep_failures_only;   /* delete the run where the command exits 0 */
     bool (*finds_failed_test)(struct store *run); /* NULL, or asked if the command exits 0: true keeps the run */
     uint64_t max_size;         /* bytes; 0: none */

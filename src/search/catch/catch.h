@@ -20,6 +20,7 @@
 
 #define CATCH_NATIVE_RUNS 10 /* that give a rate */
 #define CATCH_SCREENS 3
+#define CATCH_OTHER_LINES (TRIAGE_FAILURES * 100)
 
 enum catch_way {
     WAY_SIMULATED,
@@ -131,7 +132,8 @@ struct catch_failure {
     size_t test;
     enum catch_stage stage;
     struct triage_result result;
-    char found_as[TRIAGE_FINGERPRINT]; /* Shrinking may change the fingerprint of a recording. */
+    char found_as[TRIAGE_FINGERPRINT];   /* Shrinking may change the fingerprint of a recording. */
+    char other_lines[CATCH_OTHER_LINES]; /* accepting_others_list of its run */
     struct symptom symptom;
     enum symptom_match match; /* with the failure that the report shows */
     struct patch patch;

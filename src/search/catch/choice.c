@@ -109,7 +109,7 @@ static struct job check_job(const struct catch *c, const struct catch_failure *f
         job.kind = JOB_CONTROL;
         job.runs = CATCH_CONTROL_RUNS - 1;
         seconds = CHECK_SECONDS;
-    } else if (f->stage == CATCH_COMPARE && share >= 2 * CATCH_COMPARE_SECONDS) {
+    } else if (f->stage == CATCH_COMPARE && (share >= 2 * CATCH_COMPARE_SECONDS || f->is_known)) {
         job.kind = JOB_COMPARE;
         job.runs = t->native.runs < CATCH_NATIVE_RUNS ? CATCH_NATIVE_RUNS - t->native.runs : 1;
         seconds = CHECK_SECONDS;

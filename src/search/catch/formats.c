@@ -1,4 +1,5 @@
 /* What drd catch writes for programs and for CI systems. */
+#include "catch/accepting.h"
 #include "catch/catch.h"
 
 #include <inttypes.h>
@@ -8,6 +9,7 @@
 #include "doc/draw.h"
 #include "doc/escape.h"
 #include "triage/junit.h"
+#include "triage/known.h"
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/text.h"
@@ -124,6 +126,18 @@ static void json_match(struct json_writer *j, const struct catch *c, const struc
         jw_put_string(j, "reported", target_match_id(c, f));
 }
 
+static void json_known_lines(struct json_writer *j, const struct catch_failure *f)
+{
+    char line[CATCH_OTHER_LINES];
+    char *own = known_line(&f->result);
+    jw_put_array(j, "known_lines");
+    jw_string(j, own);
+    for (const char *rest = f->other_lines; triage_also(&rest, line, sizeof line);)
+        jw_string(j, line);
+    jw_end(j);
+    free(own);
+}
+
 static void json_failure(struct json_writer *j, const struct catch *c, const struct catch_failure *f)
 {
     char reproduce[2 * PATH_MAX];
@@ -135,6 +149,8 @@ static void json_failure(struct json_writer *j, const struct catch *c, const str
     jw_put_string(j, "fingerprint", f->result.fingerprint);
     jw_put_string(j, "kind", triage_kinds[f->result.kind].id);
     jw_put_bool(j, "known", f->is_known);
+    jw_put_bool(j, "worse", accepting_is_exceeded(c, f));
+    json_known_lines(j, f);
     jw_put_uint(j, "rank", catch_rank(c, f));
     jw_put_bool(j, "counts", catch_counts(c, f));
     jw_put_bool(j, "test_passed", f->has_passed);
@@ -243,10 +259,37 @@ static const char *skip_reason(const struct catch *c, size_t test)
     return outcome == CATCH_NOT_CHECKED || outcome == CATCH_SKIPPED ? c->test[test].note : reason[outcome];
 }
 
+static bool is_of_test(const struct catch *c, const struct catch_failure *f, size_t test)
+{
+    return f->test == test || c->test[test].repeats == 1 + (size_t)(f - c->failure);
+}
+
 static bool is_junit_failure(const struct catch *c, const struct catch_failure *f, size_t test)
 {
-    const bool is_of_test = f->test == test || c->test[test].repeats == 1 + (size_t)(f - c->failure);
-    return is_of_test && f->stage == CATCH_DONE && catch_counts(c, f);
+    if (f->is_known)
+        return f->test == test && accepting_is_exceeded(c, f);
+    return is_of_test(c, f, test) && f->stage == CATCH_DONE && catch_counts(c, f);
+}
+
+static void junit_worse(const struct catch *c, const struct catch_failure *f, FILE *out)
+{
+    const struct triage_run run = run_of(f);
+    char *rate = accepting_rate_text(c, f);
+    char *text = xasprintf("The known failure %s has become more frequent: %s\n", f->result.fingerprint, rate);
+    junit_failure(&run, text, out);
+    free(text);
+    free(rate);
+}
+
+static void junit_skip(const struct catch *c, size_t test, FILE *out)
+{
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->is_known && !f->is_warning && is_of_test(c, f, test) && catch_outcome(c, test) == CATCH_KNOWN) {
+            junit_known(&f->result, out);
+            return;
+        }
+    }
+    junit_element("skipped", NULL, skip_reason(c, test), NULL, out);
 }
 
 /* A finding that does not count is only output of its test. */
@@ -290,11 +333,13 @@ static void junit_case(const struct catch *c, size_t test, FILE *out)
                      t->simulated.seconds + t->recorded.seconds, out);
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
         const bool is_own = f->test == test && f->stage == CATCH_DONE && catch_is_finding(c, f);
-        if (is_own || is_junit_failure(c, f, test))
+        if (f->is_known && is_junit_failure(c, f, test))
+            junit_worse(c, f, out);
+        else if (is_own || is_junit_failure(c, f, test))
             junit_finding(c, f, out);
     }
     if (skip_reason(c, test))
-        junit_element("skipped", NULL, skip_reason(c, test), NULL, out);
+        junit_skip(c, test, out);
     junit_gaps(t, out);
     fputs(JUNIT_CASE_END, out);
 }

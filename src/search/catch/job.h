@@ -88,6 +88,7 @@ struct job_result {
     struct defect_found defect;
     struct pause pause;
     struct triage_result result;
+    char other_lines[CATCH_OTHER_LINES];
     char note[512]; /* why a run was not checked, or the job failed */
     struct diagnostic diagnostic;
 };

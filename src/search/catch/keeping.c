@@ -6,6 +6,7 @@
 
 #include "account/diagnosis.h"
 #include "answer/answer.h"
+#include "catch/accepting.h"
 #include "catch/repetition.h"
 #include "conclude/conclude.h"
 #include "conclude/reproduce.h"
@@ -21,26 +22,29 @@ bool failure_recurs(const struct catch_failure *f, const struct triage_result *r
 }
 
 /* Other tests may have failed in the run too. */
-static void result_choose(const struct catch_failure *f, const struct triage_result *all, size_t count,
-                          struct triage_result *result)
+static void result_choose(const struct catch *c, const struct catch_failure *f, const struct triage_result *all,
+                          size_t count, struct job_result *out)
 {
     for (size_t i = 0; i < count; i++)
         if (text_is(all[i].fingerprint, f->result.fingerprint) || (count == 1 && failure_recurs(f, all)))
-            *result = all[i];
+            out->result = all[i];
+    if (count > 1)
+        accepting_others_list(c, &out->result, all, count, out->other_lines);
 }
 
 /* Events and source lines are now those of the kept run. */
-static void result_refresh(const struct catch_failure *f, struct triage_result *result)
+static void result_refresh(const struct catch *c, const struct catch_failure *f, struct job_result *out)
 {
     struct triage_result *all = xcalloc(TRIAGE_FAILURES, sizeof *all);
     struct store *run = triage_open(f->run.path, all);
-    result_choose(f, all, run ? triage_judge_each(f->run.path, run, true, all) : 0, result);
+    result_choose(c, f, all, run ? triage_judge_each(f->run.path, run, true, all) : 0, out);
     store_close(run);
     free(all);
 }
 
 /* One conclusion gives the screen, the defect and the result. It also stores the stacks in the run. */
-static void conclusion_take(const struct catch_failure *f, const struct conclusion_run *run, struct job_result *out)
+static void conclusion_take(const struct catch *catch, const struct catch_failure *f, const struct conclusion_run *run,
+                            struct job_result *out)
 {
     struct conclusion c;
     struct explanation x;
@@ -55,18 +59,18 @@ static void conclusion_take(const struct catch_failure *f, const struct conclusi
 
     struct triage_result *all = xcalloc(TRIAGE_FAILURES, sizeof *all);
     triage_judge_read(f->run.path, run, &c, true, all);
-    result_choose(f, all, triage_judge_others(run, &c, all), &out->result);
+    result_choose(catch, f, all, triage_judge_others(run, &c, all), out);
     free(all);
     conclusion_fini(&c);
 }
 
-static void failure_explain(const struct catch_failure *f, struct job_result *out)
+static void failure_explain(const struct catch *c, const struct catch_failure *f, struct job_result *out)
 {
     struct store_process *process = NULL;
     struct conclusion_run run = {.store = store_open(f->run.path, STORE_READ, NULL)};
     if (run.store && store_processes(run.store, &process, &run.processes, NULL)) {
         run.process = process;
-        conclusion_take(f, &run, out);
+        conclusion_take(c, f, &run, out);
     }
     store_processes_free(process, run.processes);
     store_close(run.store);
@@ -79,17 +83,20 @@ static void command_store(const struct catch *c, const struct catch_failure *f)
         typed_shorten(f->run.path, test->command.word, NULL);
 }
 
-/* `drd explain` compares a recording with a passing one. */
+/* `drd explain` compares a recording with a passing one. For `drd triage`, a pass shows that any failure is flaky. */
 static void passing_keep(const struct catch *c, const struct catch_failure *f)
 {
     char path[PATH_MAX];
     char kept[PATH_MAX];
     job_path(c, f->test, JOB_PASSED, path);
-    if (!catch_is_recorded(f) || f->has_passed || access(path, F_OK))
+    if (f->has_passed || catch_has_faults(c) || access(path, F_OK))
         return;
     if (c->runner)
         typed_shorten(path, c->test[f->test].runner->command.word, NULL);
-    repetition_keep_passing(path, kept);
+    if (catch_is_recorded(f))
+        repetition_keep_passing(path, kept);
+    else if (!f->is_reported)
+        repetition_note_passing(path);
 }
 
 /* Experiments tell the pause more exactly than the weighing did. */
@@ -117,7 +124,7 @@ void keeping_show(const struct catch *c, const struct job *job, struct job_resul
     out->pause = f->pause;
     command_store(c, f);
     passing_keep(c, f);
-    failure_explain(f, out);
+    failure_explain(c, f, out);
     if (!f->is_weighed && catch_is_frequent(c, f))
         pause_read(&out->pause, f->run.path);
 }
@@ -134,12 +141,13 @@ void keeping_finish(const struct catch *c, const struct job *job, struct job_res
         command_store(c, f);
     passing_keep(c, f);
     if (explains)
-        failure_explain(f, out);
+        failure_explain(c, f, out);
     c->options.finish(f->run.path, explains || f->is_reported);
 
     pause_refresh(f->run.path, &out->pause);
-    if (!explains && !f->is_reported && catch_is_recorded(f) && f->is_shrunk)
-        result_refresh(f, &out->result);
+    const bool is_outdated = catch_is_recorded(f) && f->is_shrunk;
+    if (!explains && !f->is_reported && (is_outdated || (f->result.has_others && !f->is_known)))
+        result_refresh(c, f, out);
     const bool needs_patch = explains && !f->has_passed && !catch_is_frequent(c, f);
     out->may_patch = needs_patch && patch_is_possible(c->test[f->test].runner, f->run.path);
 }

@@ -62,6 +62,8 @@ static bool wants_more(const struct catch *c, const struct job *job, const struc
         return false;
     if (job->kind == JOB_NATIVE) /* The first failure is recorded at once. */
         return elapsed < SLICE_SECONDS && (t->natives.failed.kinds || !r->natives.failed.kinds);
+    if (job->kind == JOB_COMPARE && c->failure[job->failure].is_known) /* for its accepted rate */
+        return true;
     if (job->kind == JOB_COMPARE)
         return elapsed < CATCH_COMPARE_SECONDS && !has_failed_often(c, &c->failure[job->failure], r);
     return !r->tally.passes && (elapsed < CONFIRM_QUICK_SECONDS || t->native.runs + r->tally.runs < CONFIRM_SLOW_RUNS);

@@ -2,6 +2,8 @@
 
 #include <signal.h>
 
+#include "catch/accepting.h"
+
 const char *const catch_outcome_ids[CATCH_OUTCOMES] = {
     [CATCH_ALWAYS_FAILS] = "always_fails",
     [CATCH_FAILED] = "failed",
@@ -30,7 +32,7 @@ uint64_t catch_unchecked(const struct catch_test *t)
 
 static enum catch_outcome failure_outcome(const struct catch *c, const struct catch_failure *f)
 {
-    if (f->is_known)
+    if (f->is_known && !accepting_is_exceeded(c, f))
         return CATCH_KNOWN;
     if (catch_reason(c, f) == REASON_ONLY_UNDER_DRD && !c->options.are_flaky)
         return CATCH_SIMULATOR_ONLY;
@@ -81,7 +83,7 @@ size_t catch_new(const struct catch *c)
 {
     size_t count = 0;
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
-        count += f->stage == CATCH_DONE && catch_counts(c, f);
+        count += (f->stage == CATCH_DONE && catch_counts(c, f)) || accepting_is_exceeded(c, f);
     return count;
 }
 

@@ -1,10 +1,14 @@
 #include "catch/repetition.h"
 
 #include <fcntl.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "program/hold_lines.h"
 #include "store/passed.h"
+#include "triage/triage.h"
+#include "util/alloc.h"
+#include "verdict/conclusion.h"
 
 #define HANG_FACTOR 10
 
@@ -43,9 +47,30 @@ bool repetition_record(const struct recorder_options *o, const char *log, struct
     return recorder_run(o, result, e);
 }
 
+/* Nobody has asked for a verdict on this run, so no replay looks for failures of Raft. */
+static bool has_passed(struct store *run)
+{
+    struct triage_result *result = xcalloc(1, sizeof *result);
+    const struct triage_watch watch = {.checks = CONCLUSION_UNPROBED | CONCLUSION_NO_ALIASES, .skips = SKIPS_PRINTED};
+    triage_judge_store(run, &watch, result);
+    const bool is_pass = run_outcome_of(result->kind) == RUN_PASSED;
+    free(result);
+    return is_pass;
+}
+
+void repetition_note_passing(const char *path)
+{
+    struct drd_error e = {0};
+    struct store *run = store_open(path, STORE_READ, NULL);
+    if (run && passed_needs_receipt(run) && has_passed(run) && !passed_receipt_write(run, &e))
+        fprintf(stderr, "drd: warning: drd triage will not count this pass: %s\n", e.message);
+    store_close(run);
+}
+
 bool repetition_keep_passing(const char *path, char kept[PATH_MAX])
 {
     char command[256] = "";
+    repetition_note_passing(path);
     struct store *run = store_open(path, STORE_READ, NULL);
     if (run)
         store_fact(run, "command", command, sizeof command);

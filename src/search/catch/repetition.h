@@ -16,7 +16,11 @@ uint64_t repetition_timeout(double slowest, unsigned margin);
 bool repetition_record(const struct recorder_options *o, const char *log, struct recorder_result *result,
                        struct drd_error *e);
 
-/* Moves a passing recording to where drd explain finds it, to compare a failure of the same command with it. */
+/* In CI, leaves the receipt of a recording whose command passed (store/passed.h), unless the run is unchecked. */
+void repetition_note_passing(const char *path);
+
+/* Leaves that receipt, and moves a passing recording to where drd explain finds it, to compare a failure of the same
+ * command with it. */
 bool repetition_keep_passing(const char *path, char kept[PATH_MAX]);
 
 #endif

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "catch/accepting.h"
 #include "catch/overload.h"
 #include "catch/target.h"
 #include "explore/passing.h"
@@ -242,6 +243,8 @@ static bool is_worth_comparing(const struct catch *c, const struct catch_failure
     const bool is_quick = 2 * catch_real_seconds(t) < CATCH_COMPARE_SECONDS && f->result.kind != TRIAGE_HANG;
     const bool has_rate =
         t->native.runs >= CATCH_NATIVE_RUNS || catch_rate_is_high(catch_native_runs(c, f), t->native.runs);
+    if (f->is_known)
+        return may_run && accepting_has_rate(c, f) && t->native.runs < CATCH_NATIVE_RUNS;
     return may_run && is_quick && !has_rate;
 }
 
@@ -263,10 +266,10 @@ static void failure_advance(struct catch *c, struct catch_failure *f, enum catch
         f->stage = CATCH_CONFIRM;
     else if (from <= CATCH_CONTROL && blames_simulator)
         f->stage = CATCH_CONTROL;
-    else if (f->is_known)
-        f->stage = CATCH_KEEP;
     else if (from <= CATCH_COMPARE && is_worth_comparing(c, f))
         f->stage = CATCH_COMPARE;
+    else if (f->is_known)
+        f->stage = CATCH_KEEP;
     else
         f->stage = from <= CATCH_WEIGH && !catch_has_faults(c) ? CATCH_WEIGH : CATCH_RANKED;
 
@@ -392,6 +395,7 @@ static void result_take(const struct catch *c, struct catch_failure *f, const st
     if (r->is_done && (triage_kinds[r->result.kind].failure || f->is_warning))
         f->result = r->result;
     f->is_known |= is_known(c, &f->result);
+    text_copy(r->other_lines, f->other_lines, sizeof f->other_lines);
 }
 
 static void shown_take(struct catch *c, struct catch_failure *f, const struct job_result *r)
@@ -434,7 +438,7 @@ static void failure_take(struct catch *c, const struct job *job, const struct jo
     } else if (job->kind == JOB_COMPARE) {
         natives_take(t, r);
         t->checking += r->tally.seconds;
-        f->stage = CATCH_WEIGH;
+        f->stage = f->is_known ? CATCH_KEEP : CATCH_WEIGH;
     } else if (job->kind == JOB_WEIGH) {
         t->checking += r->tally.seconds;
         weight_take(c, f, r);

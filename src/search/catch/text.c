@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catch/accepting.h"
 #include "catch/overload.h"
 #include "catch/target.h"
 #include "doc/draw.h"
@@ -186,6 +187,7 @@ void catch_text_failure(const struct catch *c, const struct catch_failure *f, bo
         fprintf(last.out, " (%s)", f->bytes ? text_size(f->bytes, size, sizeof size) : "as found");
         fprintf(last.out, ", fingerprint %s; for more, run drd explain %s\n", f->result.fingerprint, f->run.id);
     }
+    accepting_lines_print(c, f, last.out);
     fputc('\n', last.out);
     folded_end(&last, style->width, out);
 }
@@ -544,6 +546,7 @@ void catch_text_tests(const struct catch *c, size_t width, size_t rows, FILE *ou
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
         count[kinds[i].outcome] = rows_print(c, kinds[i].outcome, kinds[i].label, rows, labelled.out);
     repeats_print(c, labelled.out);
+    accepting_rates_print(c, labelled.out);
     seen_print(c, labelled.out);
     if (!catch_has_faults(c))
         hidden_print(c, labelled.out);

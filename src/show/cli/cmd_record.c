@@ -208,6 +208,8 @@ static int run_once(struct cmd_context *c)
     bool ok = read_options(c, &o, &entry);
     if (chaos)
         o.holds = repetition_holds(seed_choose());
+    else if (!o.keep_failures_only)
+        o.sample = !strcmp(keep, "failure") ? PASSED_SAMPLE_BY_RECEIPT : PASSED_SAMPLE_ALWAYS;
     ok = ok && recorder_run(&o, &result, &c->error);
     if (ok && chaos)
         fprintf(stderr, "drd: threads were delayed (%s holds); repeat the same delays with --chaos --seed %llu\n",

@@ -20,6 +20,7 @@
 #include "simulate/environment.h"
 #include "simulate/plan_holds.h"
 #include "simulate/simulate.h"
+#include "store/passed.h"
 #include "store/states_option.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -279,6 +280,8 @@ static int run(struct cmd_context *c)
     if (ok && like && environment_ignored(parent, &ignored))
         o.ignored = &ignored;
     o.output = entry.path;
+    if (!no_rows && !o.parent && !o.keep_failures_only) /* Searches give --no-rows. */
+        o.sample = PASSED_SAMPLE_ALWAYS;
     o.finds_failed_test = o.keep_failures_only ? output_note_failed_test : NULL;
     struct test_command test = {0};
     struct drd_error missing = {0};

@@ -43,10 +43,13 @@ static bool select_group(struct triage *t, const char *value, struct drd_error *
     for (size_t i = 0; i < t->groups; i++) {
         struct triage_group group = t->group[i];
         if (strcasecmp(group.least->result.fingerprint, value) != 0 &&
-            !known_is_alias(value, group.least->result.aliases))
+            !known_is_alias(value, group.least->result.aliases)) {
             free(group.run);
-        else
+            free(group.warning);
+            free(group.similar);
+        } else {
             t->group[kept++] = group;
+        }
     }
     t->groups = kept;
     t->all_runs = true;
@@ -131,15 +134,16 @@ static int run_triage(struct cmd_context *c)
 
 const struct drd_command cmd_triage = {
     .name = "triage",
-    .summary = "group failed runs by bug, and report which bugs are new",
+    .summary = "group failed runs by fingerprint, and report which are new",
     .positional = "[PATH...]",
     .max = -1,
     .flags = CMD_PAGER | CMD_JSON | CMD_PROBES | CMD_FOLDS,
     .options = rows,
-    .help = "Explains runs in parallel and groups those that failed because of the same bug.\n"
+    .help = "Explains runs in parallel and groups those that failed in the same way.\n"
             "PATH is a run file, a run id, or a directory of .drd files (default: the\n"
             "current directory). Results are cached by run content and drd version.\n"
             "\n"
-            "Exit status: 0 no new failure, 1 new failures, 125 no run could be checked.\n",
+            "Exit status: 0 no new failure, 1 a new or more frequent failure, 125 no run\n"
+            "could be checked.\n",
     .run = run_triage,
 };

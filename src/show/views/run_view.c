@@ -19,6 +19,7 @@
 #include "protocol/protocol.h"
 #include "record/snapshot.h"
 #include "source/check_mark.h"
+#include "store/passed.h"
 #include "store/redact.h"
 #include "util/large_pages.h"
 #include "tracer/keep.h"
@@ -63,6 +64,11 @@ bool run_view_open(struct run_view *v, const char *reference, struct drd_error *
     v->store = store_open(v->path, STORE_READ, e);
     if (!v->store)
         return false;
+    if (passed_is_receipt(v->store)) {
+        error_set(e, DRD_EXIT_FATAL, "%s: " PASSED_RECEIPT_WORDS ", and has no events; give it to drd triage", run);
+        run_view_close(v);
+        return false;
+    }
     if (!store_processes(v->store, &v->process, &v->count, e)) {
         run_view_close(v);
         return false;

@@ -1,0 +1,114 @@
+#include "source/statement.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
+
+#include "failure/test_source.h"
+#include "program/source_files.h"
+#include "source/files.h"
+#include "syntax/scan.h"
+#include "util/text.h"
+#include "util/textfile.h"
+
+struct line_hashes {
+    uint64_t text, shape; /* 0: the line has no code */
+};
+
+/* A short function may have its head on the line of its statement. So of a line such as `f() { g(); }`, the text is
+ * only what the braces enclose. The line's comments must be blank. */
+static struct line_hashes line_hash(enum syntax_language language, const char *line)
+{
+    struct line_hashes h = {0};
+    uint64_t block = 0; /* of the tokens in the latest outermost braces */
+    unsigned depth = 0;
+    bool ends_block = false;
+    const char *end = line + strcspn(line, "\n");
+    for (const char *at = line; at < end;) {
+        const struct syntax_token token = syntax_token_at(language, at);
+        const size_t length = at + token.length < end ? token.length : (size_t)(end - at);
+        const char *start = at;
+        at += length;
+        if (token.kind == SYNTAX_BLANK)
+            continue;
+
+        h.text = XXH3_64bits_withSeed(start, length, h.text);
+        h.shape = XXH3_64bits_withSeed(start, token.kind == SYNTAX_WORD ? 0 : length, h.shape + 1);
+        ends_block = *start == '}' && depth == 1;
+        if (!ends_block)
+            block = depth ? XXH3_64bits_withSeed(start, length, block) : 0;
+        if (*start == '{')
+            depth++;
+        else if (*start == '}' && depth)
+            depth--;
+    }
+    h.text = ends_block && block ? block : h.text;
+    return h;
+}
+
+/* To be freed; NULL if the file cannot be read. */
+static char *code_read(const char *path)
+{
+    char *text = textfile_read(path, DRD_EXIT_CANNOT, NULL);
+    return text ? syntax_blank_comments(syntax_language_of(path), text) : NULL;
+}
+
+static unsigned lines_count(const char *path, uint64_t text)
+{
+    unsigned count = 0;
+    char *code = code_read(path);
+    for (char *rest = code, *line; (line = strsep(&rest, "\n"));)
+        count += line_hash(syntax_language_of(path), line).text == text;
+    free(code);
+    return count;
+}
+
+/* A search for copies of a line in the other files of its program. */
+struct copies {
+    struct store *store;
+    uint32_t process;
+    const char *own; /* the path of the line's file */
+    uint64_t text;
+    bool has_own_file, has_copy;
+};
+
+static void file_see(void *context, const char *file)
+{
+    struct copies *k = context;
+    const struct replay_frame place = replay_frame_at("", file, 1);
+    char path[PATH_MAX];
+    if (k->has_copy || source_find(k->store, k->process, &place, path) != SOURCE_AS_RECORDED)
+        return;
+    if (text_is(path, k->own))
+        k->has_own_file = true;
+    else
+        k->has_copy = lines_count(path, k->text) > 0;
+}
+
+static uint32_t unique_text(struct store *s, const struct store_process *p, const char *path, uint64_t text)
+{
+    struct copies k = {s, p->number, path, text, .has_copy = lines_count(path, text) > 1};
+    if (p->exe && source_is_native(path))
+        source_files_visit(p->exe, file_see, &k);
+    if (k.has_copy)
+        return 0;
+
+    /* Nothing lists the other files of a script or of a shared library. So the file's name counts too. */
+    const char *name = k.has_own_file ? "" : text_base_name(path);
+    return (uint32_t)XXH3_64bits_withSeed(name, strlen(name), text) | 1;
+}
+
+struct statement_mark statement_read(struct store *s, const struct store_process *p, const struct replay_frame *place)
+{
+    char path[PATH_MAX];
+    if (!place->line || source_find(s, p->number, place, path) != SOURCE_AS_RECORDED)
+        return (struct statement_mark){0};
+
+    char *code = code_read(path);
+    const char *line = code ? source_line(code, place->line) : NULL;
+    const struct line_hashes h = line_hash(syntax_language_of(path), line ?: "");
+    free(code);
+    if (!h.text)
+        return (struct statement_mark){0};
+    return (struct statement_mark){unique_text(s, p, path, h.text), (uint32_t)h.shape | 1};
+}
