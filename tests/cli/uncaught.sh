@@ -114,7 +114,5 @@ for option in --nocapture --test-threads=1; do
     has '1 new  \(check 1\)'
     lacks crashed
 done
-echo 4:69203c-EXIT >known.txt # Release 0.2.0 took it for a crash.
-expect 0 "$drd" triage --known known.txt rust.drd
-has '^KNOWN'
+still_known rust 4:69203c-EXIT
 leave

@@ -18,6 +18,7 @@
 #include "protocol/probed.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
+#include "util/text.h"
 #include "verdict/ends.h"
 
 /* --- crash --- */
@@ -60,6 +61,8 @@ static void former_crash_name_keep(struct conclusion *c, const struct conclusion
         return;
     fingerprint_conclude(c, run, fingerprint_crash);
     fingerprint_alias_add(c, &c->verdict.fingerprint);
+    if (c->item && failure_is_caught_by_runner(c->item, c->crash_status)) /* A crash's name lacks the test. */
+        text_copy(c->aliases, c->weak_aliases, sizeof c->weak_aliases);
     memset(&c->verdict.fingerprint, 0, sizeof c->verdict.fingerprint);
     c->crashed = NULL;
     c->item = NULL;
