@@ -1,7 +1,7 @@
 #!/bin/sh
 # drd verify on the run of a CI job, in another checkout and with another environment.
 #   verify_artifact.sh BUILD SCRATCH
-# shellcheck disable=SC2016
+# shellcheck disable=SC2016,SC2086
 # long: it verifies a fix and a useless change for each way to name a program
 . "$(dirname "$0")/lib.sh"
 [ -x /usr/bin/python3 ] || exit 77
@@ -15,6 +15,7 @@ build() {
     echo "int main(void) { return $1 != 1; }" | cc -o bin/server -x c -
     echo 'int step(void); int main(void) { return step() != 1; }' >linked.c
     cc -o bin/linked linked.c -Llib -lstep -Wl,-rpath,"$PWD/lib"
+    echo 'int pause(void); int main(void) { return pause(); }' | cc -static -o bin/waiter -x c -
     echo "STEP = $1" >raft/step.py
     echo 'import step; assert step.STEP == 1, "a gap"' >raft/check.py
 }
@@ -30,8 +31,8 @@ fails() {
     printf '#!/bin/sh\nset -eu\n%s\n' "$1" | tee "$scratch/clone/raft/test.sh" "$scratch/useless/raft/test.sh" >raft/test.sh
     shift
     cd raft
-    expect 1 env HOME="$scratch/runner" TMPDIR="$scratch/runner/tmp" XDG_CACHE_HOME="$scratch/runner/cache" \
-        DRD_STORE="$PWD/drd-runs" "$@" "$drd" "${way:-record}" --keep failure -- ${command:-sh test.sh}
+    expect "${ending:-1}" env HOME="$scratch/runner" TMPDIR="$scratch/runner/tmp" XDG_CACHE_HOME="$scratch/runner/cache" \
+        DRD_STORE="$PWD/drd-runs" "$@" "$drd" "${way:-record}" --keep failure ${options-} -- ${command:-sh test.sh}
     cp drd-runs/runs/*.drd "$run"
     rm -r drd-runs
     cd "$scratch"
@@ -89,6 +90,12 @@ fails '[ -p "$JOB_PIPE" ] || { echo "no device" >&2; exit 2; }; ../bin/server' J
 rm "$scratch/pipe"
 verify 125 clone
 grep -q 'old build does not run in .*no device' err || wrong "the set-up's failure is not reported"
+
+# The job's --timeout ends a hang, which has another fingerprint in the simulator.
+options='--timeout 1' ending=124
+fails '../bin/server || ../bin/waiter'
+both
+options='' ending=1
 
 # The job's folder is still there, with the old build.
 stays=1 way=simulate

@@ -236,7 +236,8 @@ static void others_note(struct verify_case *c, const struct rerun *run)
     other_add(c, &run->failure);
     for (const struct triage_name *name = all->failure; name < all->failure + all->failures; name++) {
         const struct case_failure f = case_failure_make(name->kind, name->fingerprint, name->title);
-        if (*run->failure.fingerprint)
+        const bool is_first = text_is(f.fingerprint, run->outcome->result.fingerprint); /* It may be renamed. */
+        if (*run->failure.fingerprint && !is_first)
             other_add(c, &f);
     }
 }

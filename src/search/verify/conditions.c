@@ -432,7 +432,8 @@ static bool trial_see(void *context, const struct rerun *run, struct drd_error *
     struct trial *t = context;
     const struct triage_result *old = &t->origin->result;
     const struct triage_result *now = &run->outcome->result;
-    const bool is_alike = text_is(old->title, now->title) || (old->kind == TRIAGE_HANG && now->kind == TRIAGE_HANG);
+    const bool is_alike = text_is(old->title, now->title) || text_is(old->fingerprint, run->failure.fingerprint) ||
+                          (old->kind == TRIAGE_HANG && now->kind == TRIAGE_HANG);
     (void)e;
     t->has_run = !*run->failure.fingerprint || case_failure_is_of_raft(&run->failure) || is_alike ||
                  recurrence_is(t->origin, now);

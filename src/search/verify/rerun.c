@@ -243,6 +243,16 @@ static const char *why_unchecked(const struct reruns *r, const struct explore_ou
     }
 }
 
+/* The recorder's --timeout and the simulator end a hang in other words, and so with other fingerprints. */
+static bool repeats_timeout(const struct reruns *r, const struct triage_result *now)
+{
+    const struct triage_result *old = r->origin && r->origin->is_recorded ? &r->origin->result : NULL;
+    if (!old || old->kind != TRIAGE_CHECK || case_failure_is_of_raft(&r->subject->failure))
+        return false;
+    const bool are_hangs = old->is_cut_off && now->is_cut_off && now->kind == TRIAGE_HANG;
+    return are_hangs && !now->is_deadlock && recurrence_is_at_same_place(old, now);
+}
+
 static bool outcome_count(struct reruns *r, const struct variant *v, const struct explore_outcome *o, const char *path,
                           struct tally *t, struct drd_error *e)
 {
@@ -259,7 +269,8 @@ static bool outcome_count(struct reruns *r, const struct variant *v, const struc
         return !is_hopeless || error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", t->why);
     }
 
-    const struct case_failure f = rerun_failure(r->subject, &o->result);
+    const struct case_failure f =
+        repeats_timeout(r, &o->result) ? r->subject->failure : rerun_failure(r->subject, &o->result);
     r->has_judged = true;
     t->runs++;
     t->reached += !o->missed && faults_came(&r->subject->plan, o->world) && holds_happened(&r->subject->plan, path);
