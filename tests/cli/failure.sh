@@ -26,7 +26,7 @@ says '           `/usr/bin/python3 test_peers.py` exited with status 1 after '
 says 'SOURCE     test_removal  .*test_peers.py:6$'
 ! grep -q '^VERDICT' out || wrong "a verdict on Raft for a test without Raft"
 expect 1 "$drd" explain --exit-code --no-source red.drd
-expect 125 "$drd" explain --bisect red.drd
+expect 1 "$drd" explain --bisect red.drd
 expect 2 "$drd" explain --json --no-source red.drd
 grep -q '"failure":{"test":"test_removal","message":"3 != 2 : too many peers","place":"[^"]*test_peers.py:6",' out || wrong "JSON lacks it"
 expect 0 "$drd" report --no-source -o red.page red.drd
