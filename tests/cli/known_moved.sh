@@ -37,7 +37,7 @@ struct log { int length, *term; };'
     printf '%s\n%s\nint main(void) { struct log l = {0}; return step(&l); }\n' "$head" "$1" | sed 's/{ /{\n/g' >node.c
     printf '%s\n%s\n' "$head" "${2-}" | sed 's/{ /{\n/g' >other.c
     cc -g -o node node.c other.c
-    fails ./node
+    fails env -C / "$PWD/node" # A relative file name in a message means nothing there.
 }
 
 in_c 'int step(struct log *l) { return l->term[0]; }'

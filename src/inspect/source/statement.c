@@ -98,10 +98,38 @@ static uint32_t unique_text(struct store *s, const struct store_process *p, cons
     return (uint32_t)XXH3_64bits_withSeed(name, strlen(name), text) | 1;
 }
 
+/* A message has a file's name as the compiler got it, and the process may run in another directory. */
+struct lookup {
+    const char *printed;
+    struct replay_frame place;
+    bool is_found, is_ambiguous;
+};
+
+static void file_match(void *context, const char *file)
+{
+    struct lookup *l = context;
+    if (!text_ends_path(file, l->printed))
+        return;
+    l->is_ambiguous |= l->is_found && !text_is(file, l->place.file);
+    l->is_found = true;
+    text_copy(file, l->place.file, sizeof l->place.file);
+}
+
+static bool file_find(struct store *s, const struct store_process *p, const struct replay_frame *place,
+                      char path[PATH_MAX])
+{
+    struct lookup l = {place->file, *place, false, false};
+    while (text_starts(l.printed, "./") || text_starts(l.printed, "../"))
+        l.printed = strchr(l.printed, '/') + 1;
+    if (*l.printed != '/' && p->exe && source_is_native(l.printed))
+        source_files_visit(p->exe, file_match, &l);
+    return !l.is_ambiguous && source_find(s, p->number, &l.place, path) == SOURCE_AS_RECORDED;
+}
+
 struct statement_mark statement_read(struct store *s, const struct store_process *p, const struct replay_frame *place)
 {
     char path[PATH_MAX];
-    if (!place->line || source_find(s, p->number, place, path) != SOURCE_AS_RECORDED)
+    if (!place->line || !file_find(s, p, place, path))
         return (struct statement_mark){0};
 
     char *code = code_read(path);
