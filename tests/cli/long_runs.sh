@@ -77,7 +77,7 @@ says 'error\[T04\].* raft.go:144'
 ! grep -q 'r.votedFor = args' out || wrong "a source line without its file"
 cp -p ../project/raft.go .
 explain_twice 1
-says 'r.votedFor = args.*source lines are from this checkout'
+says 'r.votedFor = args'
 cd ../project
 
 # A follower of a long log overwrites an old entry. No election and no message points to it.

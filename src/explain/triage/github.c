@@ -71,7 +71,7 @@ static bool recorded_find(struct store *s, const struct triage_result *r, const 
     if (processes_search(s, r->node, &frame, out) || processes_search(s, NULL, &frame, out))
         return true;
 
-    /* The checkout of another job is newer than the run. */
+    /* An annotation quotes nothing, so another version of the file will do. */
     char *directory = store_fact_text(s, "directory");
     char *recorded = *file == '/' ? xstrdup(file) : xasprintf("%s/%s", directory, file);
     const bool is_found = source_in_checkout(recorded, out);

@@ -268,6 +268,8 @@ bool source_doubt(struct store *s, uint32_t process, const struct replay_frame *
     const char *name = text_base_name(q.candidate);
     const char *words = q.match == DIGEST_DIFFERS ? "differs from the file that ran" : "may not be the file that ran";
     const bool has_commit = commit_of_run(s, commit);
+    if (q.match == DIGEST_NONE && !has_commit && !origin_is_local(s)) /* The file may share nothing but its name. */
+        return false;
     const bool is_uncommitted = has_commit && was_uncommitted(&q, commit);
     if (found)
         snprintf(out, SOURCE_DOUBT, "%.80s is from this checkout, and %s", name, words);
