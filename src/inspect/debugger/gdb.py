@@ -101,7 +101,7 @@ def frame_at(file: str, line: int) -> gdb.Frame | None:
 def hides_inlined_frame() -> bool:
     """At the first instruction of an inlined function, gdb shows only the caller. A step then executes nothing."""
     frame = gdb.newest_frame()
-    block = gdb.block_for_pc(frame.pc())
+    block = gdb.block_for_pc(int(frame.pc()))
     while block is not None and block.function is None:
         block = block.superblock
     shown = frame.function()
