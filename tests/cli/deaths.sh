@@ -108,11 +108,10 @@ scene cleanup 0 'unwaited n1 stop; kill "$(cat n1.pid)"; await is_dead n1; finis
 is ''
 title '^warning: n1 ended with SIGABRT in the cleanup'
 
-late='DRD_NODE=n1 ./node assert & sleep 1; echo "FAIL: no leader"; sleep 1; : >go; wait; exit 1'
 scene early 1 'DRD_NODE=n1 ./node assert & : >go; wait; echo "FAIL: no leader"; exit 1' simulate
 is crash
-echo "$fingerprint" >crash.txt
-scene late 1 "$late" simulate
+echo 4:8be986-SIGABRT >crash.txt # Version 0.2.0 gave both runs this fingerprint.
+scene late 1 'DRD_NODE=n1 ./node assert & echo "FAIL: no leader"; sleep 1; : >go; wait; exit 1' simulate
 is check
 title '^error: the command failed: no leader'
 has '^also: n1 ended with SIGABRT after the failure'

@@ -44,6 +44,8 @@ static bool has_ended(const struct table *t, uint32_t process)
     const struct store_process *p = store_process_find(t->v->process, t->v->processes, process);
     if (!a->incidents || !p || account_is_failed_test(a, p))
         return false;
+    if (p == a->node && p->has_ended_early && !store_process_is_helper(p))
+        return true;
     if (store_process_is_helper(p) && p->status == 0) /* Only servers have incidents. */
         return p->end < t->end;
 

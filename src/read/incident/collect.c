@@ -132,6 +132,7 @@ static struct incidents *collect(struct store *s, const struct store_process *pr
     c->warnings = all->warnings = xcalloc(1, sizeof *all->warnings);
     c->complaints = all->complaints = xcalloc(1, sizeof *all->complaints);
     c->exchanges.listener = listener;
+    c->stops_early = until != NULL;
     c->process = process;
     c->processes = processes;
     if (periods)

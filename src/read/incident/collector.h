@@ -125,6 +125,7 @@ struct collector {
     struct usage *usage;
     size_t usages;
     bool has_disk_fault;
+    bool stops_early;  /* The reading ends at an event, so later signals are not seen. */
     bool is_replacing; /* DRD's operator has begun to replace a member, and has not renewed it yet. */
     bool is_past_end;  /* Only the last words of one process are still being read. */
     struct incident longest_sync;

@@ -42,7 +42,7 @@ bool collector_has_died(const struct collector *c, const struct store_process *p
 {
     const struct process_state *state = collector_state(c, p);
     const bool is_killed = state->status != -1 && WIFSIGNALED(state->status);
-    const bool may_be_asked = state->life->signal.number || c->unaddressed_count;
+    const bool may_be_asked = state->life->signal.number || c->unaddressed_count || c->stops_early;
     return is_own_signal(state->status) || (is_killed && p->has_ended_early && !may_be_asked);
 }
 
