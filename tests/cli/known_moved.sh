@@ -47,6 +47,9 @@ int step(struct log *l) { return first(l); }'
 finds 'a fault in an extracted function' known known
 in_c 'int first(struct log *); int step(struct log *l) { return first(l); }' 'int first(struct log *l) { return l -> term[0]; }'
 finds 'a fault in another file' known known
+in_c 'int step(struct log *l) { int first = l->term[0];
+return first; }'
+finds 'a value that is stored instead of returned' known known
 in_c 'int step(struct log *log) { return log->term[0]; }'
 finds 'a renamed variable' known similar
 in_c 'int step(struct log *l) { return l->term[0]; }' 'int copy(struct log *l) { return l->term[0]; }'
@@ -102,21 +105,20 @@ finds 'another statement in Python' similar similar
 
 # ---- Go ----
 
+# go test deletes its program.
 in_go() {
     printf 'package store\nimport "testing"\nvar terms []int\n%s\n' "$1" >store_test.go
     printf 'func TestStep(t *testing.T) {\nStep()\n}\n' >>store_test.go
-    go test -vet=off -c -o store.test
-    fails ./store.test
+    printf 'package store\n%s\n' "${2-}" >other_test.go
+    fails go test -vet=off
 }
 
-rm ./*.c
 printf 'module store\ngo 1.19\n' >go.mod
 in_go 'func Step() {
 terms[0]++
 }'
 accept
-in_go 'func advance() { terms[0]++ }
-func Step() { advance() }'
-finds 'a panic in an extracted function' known known
+in_go 'func Step() { advance() }' 'func advance() { terms[0]++ }'
+finds 'a panic in another file' known known
 cd "$scratch"
 leave

@@ -4,12 +4,10 @@
 #include <dirent.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <unistd.h>
 
-#include "probe/process_files.h"
 #include "program/owner.h"
-#include "program/source_files.h"
 #include "replay/recorded_file.h"
+#include "source/compiled.h"
 #include "source/files.h"
 #include "store/built.h"
 #include "store/commit.h"
@@ -90,15 +88,10 @@ static void build_time_read(struct noting *n, const char *path, const struct bui
 
 static void program_note(struct noting *n, const char *path, const struct build_id *id)
 {
-    char copy[32];
-    char symbols[PATH_MAX];
-    const int fd = commit_may_build(path) && is_new(n, path) ? process_file_open(n->store, path, id) : -1;
-    if (fd < 0)
+    if (!commit_may_build(path) || !is_new(n, path))
         return;
     build_time_read(n, path, id);
-    snprintf(copy, sizeof copy, "/proc/self/fd/%d", fd);
-    source_files_visit(build_id_debug_file_of(path, copy, id, symbols, sizeof symbols) ? symbols : copy, file_note, n);
-    close(fd);
+    compiled_object_visit(n->store, path, id, file_note, n);
 }
 
 /* ---- interpreters ---- */

@@ -1,48 +1,102 @@
 #include "source/statement.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <xxhash.h>
 
 #include "failure/test_source.h"
-#include "program/source_files.h"
+#include "source/compiled.h"
 #include "source/files.h"
 #include "syntax/scan.h"
 #include "util/text.h"
 #include "util/textfile.h"
 
+#define TOKENS_MOST 200 /* of a line; further ones do not count */
+
 struct line_hashes {
     uint64_t text, shape; /* 0: the line has no code */
 };
 
-/* A short function may have its head on the line of its statement. So of a line such as `f() { g(); }`, the text is
- * only what the braces enclose. The line's comments must be blank. */
+/* The tokens from `first` up to `end`. */
+struct tokens {
+    struct token {
+        const char *start;
+        size_t length;
+        bool is_word;
+    } item[TOKENS_MOST];
+    size_t first, end;
+};
+
+static void tokens_read(struct tokens *t, enum syntax_language language, const char *line)
+{
+    const char *end = line + strcspn(line, "\n");
+    t->first = t->end = 0;
+    while (line < end && t->end < TOKENS_MOST) {
+        const struct syntax_token token = syntax_token_at(language, line);
+        const size_t length = MIN(token.length, (size_t)(end - line));
+        assert(length);
+        if (token.kind != SYNTAX_BLANK)
+            t->item[t->end++] = (struct token){line, length, token.kind == SYNTAX_WORD};
+        line += length;
+    }
+}
+
+static bool token_is(const struct tokens *t, size_t i, const char *text)
+{
+    return i < t->end && t->item[i].length == strlen(text) && !strncmp(t->item[i].start, text, strlen(text));
+}
+
+/* A short function may have its head on the line of its statement, as in `f() { g(); }`. */
+static void head_drop(struct tokens *t)
+{
+    if (t->end == t->first || !token_is(t, t->end - 1, "}"))
+        return;
+    size_t depth = 0;
+    for (size_t i = t->end; i-- > t->first;) {
+        depth += token_is(t, i, "}");
+        if (!token_is(t, i, "{") || --depth)
+            continue;
+        if (i + 2 < t->end) {
+            t->first = i + 1;
+            t->end--;
+        }
+        return;
+    }
+    t->end--; /* The block began on an earlier line. */
+}
+
+/* Whoever extracts `int term = log[i];` into a function writes `return log[i];`. Neither receiver can fail. */
+static void receiver_drop(struct tokens *t)
+{
+    if (t->end > t->first + 1 && token_is(t, t->end - 1, ";"))
+        t->end--;
+
+    size_t i = t->first;
+    if (!token_is(t, i, "return")) {
+        while (i < t->end && (t->item[i].is_word || token_is(t, i, ",") || token_is(t, i, ":")))
+            i++;
+        if (!token_is(t, i, "=") || token_is(t, i + 1, "="))
+            return;
+    }
+    if (i + 1 < t->end)
+        t->first = i + 1;
+}
+
+/* The line's comments must be blank. */
 static struct line_hashes line_hash(enum syntax_language language, const char *line)
 {
     struct line_hashes h = {0};
-    uint64_t block = 0; /* of the tokens in the latest outermost braces */
-    unsigned depth = 0;
-    bool ends_block = false;
-    const char *end = line + strcspn(line, "\n");
-    for (const char *at = line; at < end;) {
-        const struct syntax_token token = syntax_token_at(language, at);
-        const size_t length = at + token.length < end ? token.length : (size_t)(end - at);
-        const char *start = at;
-        at += length;
-        if (token.kind == SYNTAX_BLANK)
-            continue;
+    struct tokens t;
+    tokens_read(&t, language, line);
+    for (const struct token *k = t.item; k < t.item + t.end; k++)
+        h.shape = XXH3_64bits_withSeed(k->start, k->is_word ? 0 : k->length, h.shape + 1);
 
-        h.text = XXH3_64bits_withSeed(start, length, h.text);
-        h.shape = XXH3_64bits_withSeed(start, token.kind == SYNTAX_WORD ? 0 : length, h.shape + 1);
-        ends_block = *start == '}' && depth == 1;
-        if (!ends_block)
-            block = depth ? XXH3_64bits_withSeed(start, length, block) : 0;
-        if (*start == '{')
-            depth++;
-        else if (*start == '}' && depth)
-            depth--;
-    }
-    h.text = ends_block && block ? block : h.text;
+    head_drop(&t);
+    receiver_drop(&t);
+    for (const struct token *k = t.item + t.first; k < t.item + t.end; k++)
+        h.text = XXH3_64bits_withSeed(k->start, k->length, h.text);
     return h;
 }
 
@@ -88,12 +142,12 @@ static void file_see(void *context, const char *file)
 static uint32_t unique_text(struct store *s, const struct store_process *p, const char *path, uint64_t text)
 {
     struct copies k = {s, p->number, path, text, .has_copy = lines_count(path, text) > 1};
-    if (p->exe && source_is_native(path))
-        source_files_visit(p->exe, file_see, &k);
+    if (source_is_native(path))
+        compiled_process_visit(s, p->number, file_see, &k);
     if (k.has_copy)
         return 0;
 
-    /* Nothing lists the other files of a script or of a shared library. So the file's name counts too. */
+    /* Nothing lists the other files of a script, or of a program without symbols. So the file's name counts too. */
     const char *name = k.has_own_file ? "" : text_base_name(path);
     return (uint32_t)XXH3_64bits_withSeed(name, strlen(name), text) | 1;
 }
@@ -121,8 +175,8 @@ static bool file_find(struct store *s, const struct store_process *p, const stru
     struct lookup l = {place->file, *place, false, false};
     while (text_starts(l.printed, "./") || text_starts(l.printed, "../"))
         l.printed = strchr(l.printed, '/') + 1;
-    if (*l.printed != '/' && p->exe && source_is_native(l.printed))
-        source_files_visit(p->exe, file_match, &l);
+    if (*l.printed != '/' && source_is_native(l.printed))
+        compiled_process_visit(s, p->number, file_match, &l);
     return !l.is_ambiguous && source_find(s, p->number, &l.place, path) == SOURCE_AS_RECORDED;
 }
 
