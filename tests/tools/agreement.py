@@ -261,7 +261,9 @@ class Checker:
                 seconds = SEARCH_SECONDS if command in SEARCHES else None
                 run.text(command, *SEARCHES.get(command, []), *words, statuses=statuses, seconds=seconds)
             except Refused as refusal:
-                self.wrong(f"a screen suggests {refusal}")
+                # Only a trial shows that this machine lacks a file which was prepared before the recording.
+                if "the old build does not run" not in str(refusal):
+                    self.wrong(f"a screen suggests {refusal}")
 
     def check(self, run, previous):
         self.check_steps(run)
