@@ -18,7 +18,7 @@ import subprocess
 import sys
 import tempfile
 
-from project import BUGS, Project
+from project import BUGS, HIDES, Project
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 JOBS_MOST = 60  # A bug that shows in one run of four stays hidden in 3 of 100 million such series.
@@ -169,7 +169,7 @@ class Team:
     def play(self):
         project = self.project
         first = self.random.choice([name for name, bug in BUGS.items() if bug.is_flaky])
-        second = self.random.choice([name for name in BUGS if name != first])
+        second = self.random.choice([name for name in BUGS if name not in (first, HIDES.get(first))])
         # A statement that both moves and changes is NEW by design, so one history does only one of these.
         refactoring = self.random.choice(["move", "move", "rename"])
         print(f"{first}, then {second}; {refactoring}", flush=True)

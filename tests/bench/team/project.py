@@ -42,6 +42,7 @@ CRASHES = [
 ]
 MISTAKES = [Mistake("vote", "m->last_log_index >= r->last_index", "m->last_log_index >= r->commit_index", True)]
 BUGS = {bug.name: bug for bug in CRASHES + MISTAKES}
+HIDES = {"leader_assertion": "follower_fault"}  # Node 1 gets b only from node 2, which has died before.
 
 # A node writes the name of each crash into a file, so that the control knows the truth without DRD.
 NOTE = """static void note(const char *name)
