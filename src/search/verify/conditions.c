@@ -18,9 +18,12 @@
 #include "util/text.h"
 #include "util/units.h"
 #include "verify/check.h"
+#include "verify/stopping.h"
 
 #define BUSY_DELAY (100 * MILLISECOND) /* A busy machine delays a thread for so long. */
 #define PILOT_RUNS 6
+/* Another bug may fail the old build in four runs of five. It fails so many runs in less than 1% of cases. */
+#define TRIAL_RUNS STOPPING_PASSES_LEAST
 #define PILOT_FIRST CASE_RUNS_MOST /* Runs that choose the delay are no sample, so they have seeds of their own. */
 
 /* ---- the old build ---- */
@@ -450,7 +453,7 @@ bool old_build_try(struct old_build *b, struct drd_error *e)
     repetition_begin(b);
     b->reruns.see = trial_see;
     b->reruns.context = &trial;
-    for (unsigned i = 0; is_good && !trial.has_run && i < PILOT_RUNS; i++)
+    for (unsigned i = 0; is_good && !trial.has_run && i < TRIAL_RUNS; i++)
         is_good = reruns_range(&b->reruns, i, i + 1, 0, RERUN_ALL, &t, e);
     b->reruns.see = NULL;
     reruns_close(&b->reruns);
