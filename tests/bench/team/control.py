@@ -115,7 +115,7 @@ class Team:
         raise SystemExit(f"the bug {bug} did not show in {JOBS_MOST} jobs")
 
     def search_job(self, commit, must_be_red):
-        script = recipe("ci.md", "Search in every job").replace("--for 2min", "--runs 30")
+        script = recipe("ci.md", "Search in every job").replace("--for 2min", "--for 30s")
         job = self.job(commit, script)
         for path in job.runs:  # The history below counts the test's jobs alone.
             path.unlink()
