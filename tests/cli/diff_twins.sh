@@ -22,7 +22,7 @@ twin none 0
 
 # ---- a node that lags behind ----
 twin entry 1
-has '^A passed. B passed. The seed is the same (1). The build is the same. .*Inputs differ: .*CHANGE=entry'
+has '^A passed. B passed. The seed is the same (1). The build is the same. \(Both ran at commit [0-9a-f]*. \)\?Inputs differ: .*CHANGE=entry'
 has 'The runs diverge at 0.20. s: in A, n3 appends .* at index 3'
 has 'B the node takes no further step state follower, term 2, log ends at 2'
 expect 0 "$drd" why "$(sed -n 's/^why this step: *drd why //p' out)"

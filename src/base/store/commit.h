@@ -37,7 +37,7 @@ enum commit_files {
  * they are the parent's and come from there, it also gets the digests of the parent's source. */
 bool commit_settle(struct store *s, const char *parent, enum commit_files files, struct drd_error *e);
 
-/* For a run that is built anew, and lacks the environment of `from`. */
+/* For a run that is rebuilt from parts, and lacks the environment of `from`. */
 bool commit_copy(struct store *from, struct store *to, struct drd_error *e);
 
 #endif

@@ -229,6 +229,24 @@ static bool again_load(struct cmd_context *c)
     return true;
 }
 
+static bool times_fit(struct drd_error *e)
+{
+    if (limit < 0 || patience < 0)
+        return error_set(e, DRD_EXIT_USAGE, "%s: a time must not be negative", limit < 0 ? "--limit" : "--patience");
+    return recovery >= 0 || error_set(e, DRD_EXIT_USAGE, "--recover-within must not be negative");
+}
+
+/* Makes the tables of a kept run, and stores its programs if they are needed later. */
+static void kept_finish(const struct recorder_options *o, bool is_built)
+{
+    if (!no_rows)
+        run_view_finish(o->output);
+    /* drd gc deletes a built program unless a run in the store needs it. */
+    const bool wants_programs = o->keep_failures_only || (is_built && output);
+    if (wants_programs && !no_pack)
+        keep_self_contained(o->output);
+}
+
 static int run(struct cmd_context *c)
 {
     struct refs_entry entry = {0};
@@ -256,9 +274,7 @@ static int run(struct cmd_context *c)
                                  .time_limit = limit > 0 ? (uint64_t)limit * 1000000000u : 0,
                                  .recovery = recovery > 0 ? (uint64_t)recovery : 0,
                                  .patience = patience > 0 ? (uint64_t)patience * 1000000000u : 0};
-    const char *below = limit < 0 ? "--limit" : patience < 0 ? "--patience" : NULL;
-    bool ok = arguments_fit(c) && (!below || error_set(&c->error, DRD_EXIT_USAGE, "%s: a time must not be negative", below));
-    ok = ok && (recovery >= 0 || error_set(&c->error, DRD_EXIT_USAGE, "--recover-within must not be negative"));
+    bool ok = arguments_fit(c) && times_fit(&c->error);
     ok = ok && (*entry.path || output_choose(&entry, &c->error));
     ok = ok && (!model_file || model_file_read(&model, model_file, &c->error));
     ok = ok && (!like || environment_load(&environment, like, &c->error));
@@ -303,12 +319,8 @@ static int run(struct cmd_context *c)
     words_free(environment);
     words_fini(&changed);
     follow_close(s.follow);
-    if (ok && result.kept && !no_rows)
-        run_view_finish(o.output);
-    /* drd gc deletes a built program unless a run in the store needs it. */
-    const bool wants_programs = o.keep_failures_only || (test.is_built && output);
-    if (ok && result.kept && wants_programs && !no_pack)
-        keep_self_contained(o.output);
+    if (ok && result.kept)
+        kept_finish(&o, test.is_built);
     test_command_fini(&test);
     if (ok && result.failure.exit_code)
         fprintf(stderr, "drd: %s\n", result.failure.message);

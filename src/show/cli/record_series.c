@@ -21,7 +21,6 @@
 #include "util/term.h"
 #include "util/text.h"
 #include "util/workers.h"
-#include "verdict/conclusion.h"
 #include "views/next.h"
 #include "views/run_view.h"
 
@@ -70,9 +69,7 @@ static bool has_holds(const struct record_series *series, const struct job *job)
 /* This command counts the failures of the test itself, so no replay looks for those of Raft. */
 static void pass_check(const char *run, struct outcome *out)
 {
-    struct triage_result *result = xcalloc(1, sizeof *result);
-    const struct triage_watch watch = {.checks = CONCLUSION_UNPROBED | CONCLUSION_NO_ALIASES, .skips = SKIPS_PRINTED};
-    triage_judge_watch(run, &watch, result);
+    struct triage_result *result = repetition_judge_passing(run);
     if (run_outcome_of(result->kind) == RUN_UNCHECKED)
         text_copy(result->note, out->unchecked, sizeof out->unchecked);
     out->is_left_out = completion_is_left_out(result->completion);
