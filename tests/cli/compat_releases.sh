@@ -1,5 +1,5 @@
 #!/bin/sh
-# The runs, the known.txt and the plans of the last two releases mean what they meant. tests/tools/release_keep.sh made them.
+# The runs, the known.txt and the plans of earlier releases mean what they meant. tests/tools/release_keep.sh made them.
 # long: it simulates a service many times
 releases=$(cd "$(dirname "$0")/../compat/releases" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
