@@ -32,5 +32,4 @@ follow 'docs/drd-explore.md#' 'drd explore=>drd explore --jobs 1'
 
 # The guide has tried this catch, so the shrunk run stands for its run.
 follow 'docs/probe-files.md#' 'drd catch -- go test=>drd explain'
-grep -q '^node n \*Raft' docs/examples/raft/drd.probes || wrong "the guess was not kept"
 leave

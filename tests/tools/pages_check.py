@@ -6,6 +6,7 @@ commands  of drd take their options: each is asked with --help before its first 
 outputs   of commands on the runs of traces/ are shown as they are: the lines below "$ drd ...", where "..." stands for some
 options   in a table headed "option of `drd COMMAND`" are spelled as in its help, with the same defaults; each main command has such a table
 messages  of docs/troubleshooting.md are in the program
+keywords  that the parser of probe files accepts are in docs/probe-files.md
 guides    that the index lists are followed by a test, and so is every page with a "$ " command that needs more than traces/
 
 pages_check.py SOURCES DRD PAGE[#HEADING] [--prompted] [--outputs=FILE] ['OLD=>NEW']... follows a guide instead: it runs every command of the page or
@@ -298,6 +299,15 @@ def check_messages() -> None:
                 wrong(f"docs/troubleshooting.md: drd does not say: {part}")
 
 
+def check_probe_keywords() -> None:
+    keywords = re.findall(r"^    WORD\((\w+),", text("src/inspect/probe/file.h"), re.M)
+    if not keywords:
+        wrong("probe/file.h has no table of keywords")
+    for keyword in keywords:
+        if not re.search(rf"`{keyword}[ `]", prose("docs/probe-files.md")):
+            wrong(f"docs/probe-files.md lacks the statement {keyword}")
+
+
 def check_named_options() -> None:
     """An option that a command's page names by itself, as in `--seeds K`, is in the help of some command."""
     names = re.findall(r"^  ([a-z]+) ", subprocess.check_output([drd, "help", "--all"], text=True), re.M)
@@ -348,6 +358,7 @@ if len(sys.argv) > 3:
 check_links()
 check_index()
 check_named_options()
+check_probe_keywords()
 check_option_tables()
 check_guides()
 for name in pages():
