@@ -143,7 +143,7 @@ static bool read_change(char *rest, struct plan_step *s, struct drd_error *e)
             return wrong(e, value, "up to 99 bytes in hexadecimal digits");
         value = word_next(&rest);
     }
-    return !value || wrong(e, value, "expected here, after the end of the step");
+    return !value || wrong(e, value, "expected here, at the end of the line");
 }
 
 /* Steps that are a moment, and what each of them has behind it, in this order. */
@@ -192,7 +192,7 @@ static bool read_timed(const struct timed *t, char *rest, struct plan_step *s, s
         s->process = (uint32_t)number;
         word = word_next(&rest);
     }
-    return !word || wrong(e, word, "expected here, after the end of the step");
+    return !word || wrong(e, word, "expected here, at the end of the line");
 }
 
 static bool read_holds(char *rest, struct plan_step *s, struct drd_error *e)
@@ -208,7 +208,7 @@ static bool read_holds(char *rest, struct plan_step *s, struct drd_error *e)
     if (!word || !number_read(word, &s->value))
         return wrong(e, word, "a seed");
     word = word_next(&rest);
-    return !word || wrong(e, word, "expected here, after the end of the step");
+    return !word || wrong(e, word, "expected here, at the end of the line");
 }
 
 static bool count_read(const char *word, uint32_t *count, const char *want, struct drd_error *e)
@@ -239,7 +239,7 @@ static bool read_hold(char *rest, struct plan_step *s, struct drd_error *e)
     if (word && !count_read(word, &h->fence, "a number of lines", e))
         return false;
     word = word_next(&rest);
-    return !word || wrong(e, word, "expected here, after the end of the step");
+    return !word || wrong(e, word, "expected here, at the end of the line");
 }
 
 /* "3", "3..5", "3.." or "every". */
@@ -326,7 +326,7 @@ static bool read_sleep(const char *step, char *rest, struct plan_step *s, struct
     if (word && !count_read(word, &s->sleep.process, "a process number", e))
         return false;
     word = word_next(&rest);
-    return !word || wrong(e, word, "expected here, after the end of the step");
+    return !word || wrong(e, word, "expected here, at the end of the line");
 }
 
 /* The settings that have at most one value. */
@@ -397,7 +397,7 @@ static bool read_setting(const struct setting *setting, char *rest, struct plan_
             return wrong(e, word, "a time in seconds");
         word = word_next(&rest);
     }
-    return !word || wrong(e, word, "expected here, after the end of the step");
+    return !word || wrong(e, word, "expected here, at the end of the line");
 }
 
 static bool line_read(struct plan *p, char *line, struct drd_error *e)
@@ -425,7 +425,7 @@ static bool line_read(struct plan *p, char *line, struct drd_error *e)
     else if (kind < TIMED)
         ok = read_timed(&timed[kind], line, &s, e);
     else
-        ok = wrong(e, word, "a step of a plan; expected at, event, fresh, strike, rest, calm, holds, hold, sleep, longer, delays, "
+        ok = wrong(e, word, "a line of a plan; expected at, event, fresh, strike, rest, calm, holds, hold, sleep, longer, delays, "
                             "lines, schedule, random, clock, skews, files, loops, inside, events, test, workload, memory, "
                             "permissions, simulator, limit or end");
     return ok && plan_add(p, &s, e);
@@ -450,7 +450,7 @@ bool plan_read(struct plan *p, const char *text, struct drd_error *e)
 bool plan_add(struct plan *p, const struct plan_step *step, struct drd_error *e)
 {
     if (p->count == STEPS_MOST)
-        return error_set(e, DRD_EXIT_USAGE, "the plan has more than %u steps", STEPS_MOST);
+        return error_set(e, DRD_EXIT_USAGE, "the plan has more than %u lines", STEPS_MOST);
     plan_append(p, step);
     return true;
 }

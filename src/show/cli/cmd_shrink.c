@@ -73,7 +73,7 @@ static void tell_stage(void *context, const struct shrink_stage *s)
 static void tell_trial(void *context, uint64_t tries, size_t steps)
 {
     struct telling *t = context;
-    snprintf(t->words, sizeof t->words, "shrinking: %" PRIu64 " runs, %zu steps left", tries, steps);
+    snprintf(t->words, sizeof t->words, "shrinking: %" PRIu64 " runs, %zu lines of the plan left", tries, steps);
     t->bar.what = t->words;
     progress_step(&t->bar, tries, tries + 2 * steps + 1);
 }

@@ -72,12 +72,12 @@ static void is_lenient_about_form(void **state)
 static void names_what_is_wrong(void **state)
 {
     static const char *const bad[][2] = {
-        {"at 1 cut n1\nwhen 2 heal", "line 2: when: not a step of a plan; expected at, event, fresh, strike, rest, calm, holds, hold, sleep, longer, "
+        {"at 1 cut n1\nwhen 2 heal", "line 2: when: not a line of a plan; expected at, event, fresh, strike, rest, calm, holds, hold, sleep, longer, "
                                      "delays, lines, schedule, random, clock, skews, files, loops, inside, events, test, workload, memory, "
                                      "permissions, simulator, limit or end"},
         {"memory 512", "line 1: 512: not a size of at least 16M, such as 512M or 3G"},
         {"memory 9999999T", "line 1: 9999999T: not a size of at least 16M, such as 512M or 3G"},
-        {"workload on", "line 1: on: not expected here, after the end of the step"},
+        {"workload on", "line 1: on: not expected here, at the end of the line"},
         {"permissions 0", "line 1: 0: not the id of an ordinary user, such as 1000"},
         {"at 1 damage n1 flip 7 wal -1", "line 1: -1: not an offset; expected a number of bytes"},
         {"inside a.go:7 1 0.2 halt", "line 1: halt: not a fault inside a process; expected stall, pause, cut, hold, drop, mute or lose"},
@@ -102,26 +102,26 @@ static void names_what_is_wrong(void **state)
         {"event 1@3", "line 1: (nothing): not a change; expected timer, draw, drop, delay, fail, crash, clock, read, after or fresh"},
         {"event 1@3 after", "line 1: (nothing): not an event, PROCESS@NUMBER"},
         {"event 1@3 after 5", "line 1: 5: not an event, PROCESS@NUMBER"},
-        {"event 1@3 after 5@6 7", "line 1: 7: not expected here, after the end of the step"},
+        {"event 1@3 after 5@6 7", "line 1: 7: not expected here, at the end of the line"},
         {"event 1@3 timer", "line 1: (nothing): not a number"},
         {"event 1@3 timer 5ms", "line 1: 5ms: not a number"},
         {"event 1@3 fail 0", "line 1: 0: not an error number"},
         {"event 1@3 read 7", "line 1: 7: not up to 99 bytes in hexadecimal digits"},
         {"event 1@3 read xy", "line 1: xy: not up to 99 bytes in hexadecimal digits"},
-        {"event 1@3 drop it", "line 1: it: not expected here, after the end of the step"},
+        {"event 1@3 drop it", "line 1: it: not expected here, at the end of the line"},
         {"fresh 1", "line 1: (nothing): not a seed"},
         {"strike 1", "line 1: (nothing): not a seed"},
         {"strike soon 1", "line 1: soon: not a time in seconds"},
-        {"fresh 1 2 n1", "line 1: n1: not expected here, after the end of the step"},
-        {"strike 1 2 n1 n2", "line 1: n2: not expected here, after the end of the step"},
+        {"fresh 1 2 n1", "line 1: n1: not expected here, at the end of the line"},
+        {"strike 1 2 n1 n2", "line 1: n2: not expected here, at the end of the line"},
         {"rest 1.5 1.4 3", "line 1: 1.4: not a later time in seconds"},
         {"rest 1.5", "line 1: (nothing): not a later time in seconds"},
         {"rest 1.5 2 0", "line 1: 0: not a process number"},
         {"rest 1.5 2 n1", "line 1: n1: not a process number"},
         {"calm 2 1", "line 1: 1: not a later time in seconds"},
-        {"calm 1 2 3", "line 1: 3: not expected here, after the end of the step"},
+        {"calm 1 2 3", "line 1: 3: not expected here, at the end of the line"},
         {"end", "line 1: (nothing): not a time in seconds"},
-        {"end 3 4", "line 1: 4: not expected here, after the end of the step"},
+        {"end 3 4", "line 1: 4: not expected here, at the end of the line"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
