@@ -1,7 +1,9 @@
 /* The generic adapter's pass: collects the trees that processes sent, each with the events that sent and read it. */
 #include "protocol/generic_parts.h"
 
+#include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "formats/schema.h"
@@ -18,12 +20,20 @@ struct piece {
     struct passage passage;
 };
 
+/* Bytes that were sent, and that the reader never got although it got later ones. Only a plan's `drop` does that. */
+struct gap {
+    uint64_t start, end;
+};
+
 /* What one side of a connection says. */
 struct speech {
     struct buffer bytes;
     struct piece *piece[2]; /* by enum flow_way */
     size_t pieces[2];
-    size_t *message; /* places in generic.message */
+    struct gap *gap; /* by the sender's offsets, in order */
+    size_t gaps;
+    uint64_t dropped; /* the bytes of all gaps, by which the reader's offsets lag */
+    size_t *message;  /* places in generic.message */
     size_t messages;
     bool is_http2;
 };
@@ -48,6 +58,36 @@ static struct speech *speech_of(struct flow_end *end, enum flow_way way)
     return (struct speech *)*both + (way == FLOW_SENT ? end->side : !end->side);
 }
 
+static bool was_sent_at(const struct speech *s, uint64_t offset, const uint8_t *data, size_t length)
+{
+    return offset + length <= s->bytes.length && !memcmp(s->bytes.data + offset, data, length);
+}
+
+/* Notes a gap if a read differs from what was sent at this offset, and agrees once whole sends are skipped. Without
+ * the gap, each later read would be taken for an earlier message. */
+static void gap_find(struct speech *s, uint64_t offset, const uint8_t *data, size_t length)
+{
+    if (offset + length > s->bytes.length || was_sent_at(s, offset, data, length))
+        return;
+    uint64_t differs = offset;
+    while (s->bytes.data[differs] == data[differs - offset])
+        differs++;
+
+    const struct piece *sent = s->piece[FLOW_SENT];
+    const size_t first = COUNT_BEFORE(i, s->pieces[FLOW_SENT], sent[i].end <= differs);
+    const uint64_t start = first ? sent[first - 1].end : 0;
+    const uint64_t from = MAX(start, offset);
+    assert(from <= differs);
+    for (size_t last = first; last < s->pieces[FLOW_SENT]; last++) {
+        const uint64_t size = sent[last].end - start;
+        if (was_sent_at(s, from + size, data + (from - offset), length - (from - offset))) {
+            *ARRAY_ADD(s->gap, s->gaps) = (struct gap){start, sent[last].end};
+            s->dropped += size;
+            return;
+        }
+    }
+}
+
 static void on_content(void *context, struct flow_end *end, enum flow_way way, uint64_t offset, const uint8_t *data,
                        size_t length, const struct flow_at *at)
 {
@@ -62,6 +102,10 @@ static void on_content(void *context, struct flow_end *end, enum flow_way way, u
         s->piece[way][i].end = offset;
     *ARRAY_ADD(s->piece[way], s->pieces[way]) = (struct piece){offset + length, {*at, .order = ++p->order}};
     generic_process(p->g, at->process)->is_server |= end->side == FLOW_ACCEPTED;
+    if (way == FLOW_RECEIVED && data && !s->is_http2) {
+        gap_find(s, offset + s->dropped, data, length);
+        offset += s->dropped;
+    }
     if (!data || s->is_http2 || offset > s->bytes.length || offset + length <= s->bytes.length)
         return;
     const size_t known = s->bytes.length - offset;
@@ -157,6 +201,19 @@ static struct passage passage_of(const struct speech *s, enum flow_way way, uint
                                : (struct passage){.at.process = end ? end->opened.process : 0};
 }
 
+/* The reader's offset for the end of a message. It is beyond all reads if the message was dropped. */
+static uint64_t offset_received(const struct speech *s, uint64_t end)
+{
+    uint64_t dropped = 0;
+    for (size_t i = 0; i < s->gaps && s->gap[i].start < end; i++) {
+        if (end <= s->gap[i].end)
+            return UINT64_MAX;
+        dropped += s->gap[i].end - s->gap[i].start;
+    }
+    assert(dropped <= end);
+    return end - dropped;
+}
+
 static void on_freed(void *context, struct flow_connection *c, void *both)
 {
     struct pass *p = context;
@@ -171,7 +228,7 @@ static void on_freed(void *context, struct flow_connection *c, void *both)
         for (size_t i = 0; i < s->messages; i++) {
             struct generic_message *m = &p->g->message[s->message[i]];
             m->sent = passage_of(s, FLOW_SENT, m->end, c->end[side]);
-            m->received = passage_of(s, FLOW_RECEIVED, m->end, c->end[!side]);
+            m->received = passage_of(s, FLOW_RECEIVED, offset_received(s, m->end), c->end[!side]);
             m->opened = greeted.order && greeted.order < asked.order ? greeted : asked;
             m->connection = c->id;
             m->is_from_server = side == FLOW_ACCEPTED;
@@ -182,6 +239,7 @@ static void on_freed(void *context, struct flow_connection *c, void *both)
         free(s->bytes.data);
         free(s->piece[FLOW_SENT]);
         free(s->piece[FLOW_RECEIVED]);
+        free(s->gap);
         free(s->message);
     }
     free(both);

@@ -159,7 +159,9 @@ static bool read_apply(struct follow *f, struct lane *l, struct task *t, const s
         same = !memcmp(data, was.data, (size_t)got);
     free(data);
     if (!same)
-        return follow_fail(f, l, event, "the data differs from what was sent: an unrecorded process took part");
+        return follow_fail(f, l, event,
+                           "the data differs from what was sent: an unrecorded process took part, or two clients "
+                           "connected to a Unix socket at once; repeat the failure with drd shrink, and change that run");
     if (counts && (got < 0 || (size_t)got < n))
         file->kind == &file_socket ? socket_owe(file, n - (size_t)(got < 0 ? 0 : got)) : pipe_owe(file, n - (size_t)(got < 0 ? 0 : got));
     return true;
