@@ -24,6 +24,8 @@ g++ -g -O2 -I"$root/include" -o cc "$sources/decider.cc"
 shows T01 decider.cc '// VOTE' ./cc
 jq -e '.places[0].lines[].values[] | select(.name == "candidate")' out >/dev/null || wrong "the decision has no values"
 shows T08 decider.cc '// COMMIT' ./cc lower
+jq -e '[.places[0].lines[].values[] | select(.written)] | map(.name) == ["commit_index_"] and .[0].written < .[0].value' \
+    out >/dev/null || wrong "the written field: $(jq -c .places out)"
 
 # guarded FILE GUARD: copies that source, with a guard before the vote.
 guarded() { sed "s|.*// VOTE|$2\n&|" "$sources/$1" >"guarded.${1#*.}"; }
@@ -58,6 +60,7 @@ guarded decider.go 'if candidate > 7 {\nn.id = 0\nreturn\n}'
 mv guarded.go go/decider.go
 (cd go && go build -o ../guarded .)
 has_guard 'if candidate > 7 \{ \.\.\. return \} \[candidate = 3\]' ./guarded
+says 'n.votedFor = 3 \(was 2\)'
 
 cp "$root/docs/examples/marks/drd.rs" "$sources/decider.rs" .
 if rustc -g -O -o rs decider.rs 2>/dev/null; then
@@ -65,6 +68,7 @@ if rustc -g -O -o rs decider.rs 2>/dev/null; then
     guarded decider.rs 'if candidate > 7 {\nreturn;\n}'
     rustc -g -o guarded guarded.rs
     has_guard 'if candidate > 7 \{ \.\.\. return \} \[candidate = 3\]' ./guarded
+    says 'self.voted_for = Some\(3\) \(was Some\(2\)\)'
 
     guarded decider.rs 'let 2..=7 = candidate else {\nreturn;\n};'
     rustc -g -o guarded guarded.rs

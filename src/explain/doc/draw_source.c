@@ -22,8 +22,8 @@ static void values_print(const struct excerpt_line *line, size_t gutter, size_t 
     char all[EXCERPT_VALUES_TEXT];
     const bool is_beside = column + text_columns(excerpt_values_text(line, all)) + strlen("   []") <= width;
     for (size_t i = 0; i < line->values; i++) {
-        char plain[sizeof *line->value + 4];
-        snprintf(plain, sizeof plain, "%s = %s", line->value[i].name, line->value[i].text);
+        char plain[EXCERPT_VALUE_TEXT];
+        excerpt_value_text(&line->value[i], plain);
         char *text = text_visible(plain, strlen(plain), style->width ? width - gutter - strlen("  []") : 0);
         const bool fits = is_beside || (i && column + text_columns(text) + strlen(", ]") <= width);
         if (fits && i) {

@@ -70,13 +70,23 @@ const char *excerpt_text(const struct excerpt *x)
     return "";
 }
 
+const char *excerpt_value_text(const struct excerpt_value *v, char out[EXCERPT_VALUE_TEXT])
+{
+    if (*v->written)
+        snprintf(out, EXCERPT_VALUE_TEXT, "%s = %s (was %s)", v->name, v->written, v->text);
+    else
+        snprintf(out, EXCERPT_VALUE_TEXT, "%s = %s", v->name, v->text);
+    return out;
+}
+
 const char *excerpt_values_text(const struct excerpt_line *line, char out[EXCERPT_VALUES_TEXT])
 {
+    char one[EXCERPT_VALUE_TEXT];
     size_t used = 0;
     *out = '\0';
     for (const struct excerpt_value *v = line->value; v < line->value + line->values; v++)
-        used +=
-            (size_t)snprintf(out + used, EXCERPT_VALUES_TEXT - used, "%s%s = %s", used ? ", " : "", v->name, v->text);
+        used += (size_t)snprintf(out + used, EXCERPT_VALUES_TEXT - used, "%s%s", used ? ", " : "",
+                                 excerpt_value_text(v, one));
     return out;
 }
 
@@ -99,6 +109,8 @@ static void line_write(struct json_writer *j, const struct excerpt_line *line)
         jw_object(j);
         jw_put_string(j, "name", v->name);
         jw_put_string(j, "value", v->text);
+        if (*v->written)
+            jw_put_string(j, "written", v->written);
         jw_end(j);
     }
     jw_end(j);
@@ -200,7 +212,9 @@ static void line_read(const json_t *object, struct excerpt_line *line)
         struct excerpt_value *v = &line->value[line->values];
         jr_text_copy(json_array_get(values, line->values), "name", v->name, sizeof v->name);
         jr_text_copy(json_array_get(values, line->values), "value", v->text, sizeof v->text);
+        jr_text_copy(json_array_get(values, line->values), "written", v->written, sizeof v->written);
         secret_value_hide(v->name, v->text, sizeof v->text); /* An earlier release may have hidden less. */
+        secret_value_hide(v->name, v->written, sizeof v->written);
     }
 }
 

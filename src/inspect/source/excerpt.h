@@ -38,6 +38,7 @@ enum excerpt_role {
 struct excerpt_value {
     char name[48]; /* as the line has it: "w.ready", "len(queue)" */
     char text[72];
+    char written[72]; /* after the line of a decision, if that line changed the value; else "" */
 };
 
 /* Its texts are valid UTF-8 with secrets masked, but may hold any character. */
@@ -101,8 +102,11 @@ void excerpts_json(const struct excerpts *all, struct json_writer *j);
 /* The text of the place's own line; "" if `x` is NULL, or if its source was not found. */
 const char *excerpt_text(const struct excerpt *x);
 
+/* "a = 3 (was 1)" */
+#define EXCERPT_VALUE_TEXT (sizeof(struct excerpt_value) + sizeof " =  (was ), ")
+const char *excerpt_value_text(const struct excerpt_value *v, char out[EXCERPT_VALUE_TEXT]);
 /* "a = 1, b = 2"; "" if the line has no values. */
-#define EXCERPT_VALUES_TEXT (EXCERPT_VALUES * (sizeof(struct excerpt_value) + 5))
+#define EXCERPT_VALUES_TEXT (EXCERPT_VALUES * EXCERPT_VALUE_TEXT)
 const char *excerpt_values_text(const struct excerpt_line *line, char out[EXCERPT_VALUES_TEXT]);
 
 /* ---- reading.c ---- */

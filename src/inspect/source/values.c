@@ -14,12 +14,14 @@
 #define PAUSES_MOST 6
 #define COPIES_MOST 64 /* of a line in an inlined function */
 #define TASKS_KEPT 32
+#define STEPS_MOST 3000 /* instructions of a line, with its calls; appending to a vector takes some hundreds at -O0 */
 
 /* What one task saw at its latest visits. */
 struct sighting {
     uint64_t task;
     struct excerpt_line guard[EXCERPT_LINES]; /* at the conditions, which it may have passed again since */
     struct excerpt_line line[EXCERPT_LINES];
+    struct value read[EXCERPT_VALUES]; /* the values of the place's line */
 };
 
 struct request {
@@ -56,6 +58,7 @@ struct pass {
     size_t owners;
     uint64_t go_fail, go_panic; /* addresses; 0 in other languages */
     bool needs_arming;
+    struct request *decided; /* The task is at the instruction of its decision. */
 };
 
 /* ---- tasks and their visits ---- */
@@ -112,6 +115,8 @@ static void visit_read(struct pass *p, struct request *q, struct site *site, uin
     for (size_t i = q->main; i < x->lines; i++) { /* The later lines continue its statement. */
         seen->line[i] = x->line[i];
         variables_read(&p->variables, site, line, &seen->line[i]);
+        if (i == q->main)
+            memcpy(seen->read, p->variables.read, sizeof seen->read);
     }
 }
 
@@ -138,7 +143,7 @@ static void request_finish(struct pass *p, struct request *q, const struct sight
             for (const struct excerpt_line *above = x->line; above < x->line + i; above++)
                 for (size_t k = 0; k < above->values && !leaves_early(q, above); k++)
                     is_repeat |= !strcmp(above->value[k].name, v->name) && !strcmp(above->value[k].text, v->text);
-            if (!is_repeat)
+            if (!is_repeat || *v->written)
                 x->line[i].value[x->line[i].values++] = *v;
         }
     }
@@ -233,7 +238,9 @@ static void anchor_see(struct pass *p, struct request *q, uint64_t task)
             request_finish(p, q, sighting_find(q, task));
     } else if (visit->anchor_number) {
         q->anchor_hits += inspector_pc(p->in) == visit->anchor_pc;
-        if (q->anchor_hits == visit->anchor_number)
+        if (q->anchor_hits == visit->anchor_number && !p->decided && sighting_find(q, task))
+            p->decided = q;
+        else if (q->anchor_hits == visit->anchor_number)
             request_finish(p, q, sighting_find(q, task));
     } else if (!visit->task) {
         anchor_count(p, q, task);
@@ -296,6 +303,42 @@ static void request_pause(struct pass *p, struct request *q, uint64_t now)
     p->needs_arming = true;
 }
 
+/* An instruction without a line may belong to any statement. */
+static bool is_in_statement(struct pass *p, const struct request *q)
+{
+    const struct excerpt *x = q->excerpt;
+    const struct stack_frame *f;
+    const size_t frames = inspector_frames(p->in, false, &f);
+    for (size_t i = 0; i < frames; i++) {
+        const bool is_near = f[i].frame.line >= x->place.line && f[i].frame.line <= x->line[x->lines - 1].number;
+        if (is_near && text_is(text_base_name(f[i].frame.file), text_base_name(x->place.file)))
+            return true;
+    }
+    return !frames || !f->frame.line;
+}
+
+/* A value may take several writes, so it is read after the whole statement. Another thread could run at an event. */
+static bool statement_finish(struct pass *p, const struct request *q)
+{
+    const uint64_t event = p->in->stop->event, stack = inspector_register(p->in, TRACER_SP);
+    inspector_keep_points(p->in, 0);
+    for (unsigned i = 0; i < STEPS_MOST && inspector_step(p->in) && p->in->stop->event == event; i++) {
+        const bool is_in_callee = inspector_register(p->in, TRACER_SP) < stack;
+        if (!is_in_callee && !is_in_statement(p, q))
+            return true;
+    }
+    return false;
+}
+
+static void decision_finish(struct pass *p, struct request *q, struct sighting *seen)
+{
+    assert(seen && !q->is_done);
+    if (seen->line[q->main].values && statement_finish(p, q))
+        variables_read_written(&p->variables, seen->read, &seen->line[q->main]);
+    request_finish(p, q, seen);
+    p->decided = NULL;
+}
+
 static void hits_handle(struct pass *p, const struct tracer_stop *stop)
 {
     const uint64_t task = inspector_task(p->in);
@@ -303,7 +346,7 @@ static void hits_handle(struct pass *p, const struct tracer_stop *stop)
         const struct owner owner = p->owner[inspector_hit_tag(p->in, i)];
         struct request *q = owner.request;
         const uint64_t wanted = q->excerpt->visit.task;
-        if (q->is_done)
+        if (q->is_done || q == p->decided)
             continue;
         if (!owner.site)
             anchor_see(p, q, task);
@@ -312,6 +355,8 @@ static void hits_handle(struct pass *p, const struct tracer_stop *stop)
         else if (!q->anchor_task && (!wanted || wanted == task))
             visit_read(p, q, owner.site, task);
     }
+    if (p->decided)
+        decision_finish(p, p->decided, sighting_find(p->decided, task));
 }
 
 static void here_read(struct pass *p, struct request *q, const struct tracer_stop *stop, uint64_t task)

@@ -59,16 +59,16 @@ static bool has_plain_indexes(struct scope *s, const char *operand)
     return true;
 }
 
-static bool operand_read(struct scope *s, const struct line_operand *operand, struct excerpt_value *out)
+static bool operand_read(struct scope *s, const struct line_operand *operand, struct excerpt_value *out,
+                         struct value *v)
 {
-    struct value v;
     const char *text = operand->text;
     struct expr *x = expr_parse(&text, NULL);
     s->is_set = operand->is_set && !s->hit.program->go; /* Go clears its variables. */
     text_copy(operand->text, out->name, sizeof out->name);
     const bool is_read = x && !*text && has_plain_indexes(s, operand->text) &&
-                         expr_eval(x, s->hit.reader, &(struct expr_scope){scope_find, s}, &v) &&
-                         brief_write(s->hit.reader, v, out);
+                         expr_eval(x, s->hit.reader, &(struct expr_scope){scope_find, s}, v) &&
+                         brief_write(s->hit.reader, *v, out);
     expr_free(x);
     return is_read;
 }
@@ -97,13 +97,24 @@ void variables_read(struct variables *all, struct site *site, unsigned site_line
     const size_t operands = syntax_operands(line->text, operand);
     line->values = 0;
     for (size_t i = 0; i < operands && line->values < EXCERPT_VALUES; i++) {
-        struct excerpt_value value;
+        struct excerpt_value value = {0};
         bool is_read = false;
         do
-            is_read = operand_read(&scope, &operand[i], &value);
+            is_read = operand_read(&scope, &operand[i], &value, &all->read[line->values]);
         while (!is_read && syntax_operand_shorten(&operand[i]));
         if (is_read && !has_value(line, value.name))
             line->value[line->values++] = value;
+    }
+}
+
+void variables_read_written(struct variables *all, const struct value read[EXCERPT_VALUES], struct excerpt_line *line)
+{
+    reader_reset(&all->reader);
+    for (size_t i = 0; i < line->values; i++) {
+        struct excerpt_value *v = &line->value[i], now = *v;
+        const bool is_in_memory = !read[i].bytes && !read[i].is_local;
+        if (is_in_memory && brief_write(&all->reader, read[i], &now) && !text_is(now.text, v->text))
+            text_copy(now.text, v->written, sizeof v->written);
     }
 }
 

@@ -10,6 +10,7 @@ struct variables {
     struct tracer *tracer;
     struct reader reader;
     unsigned global_searches;
+    struct value read[EXCERPT_VALUES]; /* where the latest variables_read found each value */
 };
 
 /* All three are borrowed. The store's secrets are masked. */
@@ -20,5 +21,7 @@ void variables_fini(struct variables *all);
 void variables_add_globals(struct variables *all, struct site *site, const char *text);
 /* Fills in the line's values. The process is at the site, which is the start of the line numbered `site_line`. */
 void variables_read(struct variables *all, struct site *site, unsigned site_line, struct excerpt_line *line);
+/* Reads those places again, and fills in `written`. */
+void variables_read_written(struct variables *all, const struct value read[EXCERPT_VALUES], struct excerpt_line *line);
 
 #endif
