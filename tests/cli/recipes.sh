@@ -9,6 +9,8 @@ export DRD_STORE="$scratch/store" DEBUGINFOD_URLS=''
 
 examples
 follow docs/own-raft.md 'python3=>/usr/bin/python3'
+"$drd" explain -v >out 2>err || true
+grep -q 'its election timer had fired$' out || wrong "Python's seeds count as the random numbers of a timeout"
 for file in node.py node.js Node.java node.c node.probes; do
     is_shown $file
 done

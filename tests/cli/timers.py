@@ -33,7 +33,8 @@ def simulate(style, seed):
 def elections_check(style, seed):
     """Returns the timers of the elections."""
     run, truth = simulate(style, seed)
-    draws = {row.split()[0]: row.split()[-1] for row in drd("log", "--kind", "draw", run).splitlines()}
+    rows = [] if style == "seeded" else drd("log", "--kind", "draw", run).splitlines()
+    draws = {row.split()[0]: row.split()[-1] for row in rows}
     steps = [json.loads(row)["step"] for row in drd("log", "--json", "--kind", "candidate", run).splitlines()]
     assert len(steps) >= 5, run
     for step in steps:
@@ -51,7 +52,7 @@ def elections_check(style, seed):
 
 
 def styles_check():
-    for style in ("poll", "select", "timerfd", "fixed", "tick", "capped", "told"):
+    for style in ("poll", "select", "timerfd", "fixed", "tick", "capped", "told", "seeded"):
         timers = [timer for seed in range(1, SEEDS + 1) for timer in elections_check(style, seed)]
         lengths = sum(timer["length_ns"] is not None for timer in timers)
         drawn = sum(timer["drawn_event"] is not None for timer in timers)
@@ -60,6 +61,8 @@ def styles_check():
             assert lengths == 0 and any(timer["since_leader_ns"] for timer in timers)
         elif style == "told":
             assert lengths < len(timers) / 2
+        elif style == "seeded":
+            assert lengths and not any(timer["drawn_event"] or timer["last_draw_event"] for timer in timers)
         elif style == "fixed":
             assert lengths == len(timers)
             assert not any(timer["drawn_event"] for timer in timers if timer["restart"] != "start")

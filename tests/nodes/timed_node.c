@@ -7,6 +7,7 @@
  * tick           compares the clock with the deadline every 10 ms
  * capped         waits until the deadline, but for 100 ms at most
  * fixed          as poll, but the timeout does not depend on the random number
+ * seeded         as poll, but the numbers come from its own generator, after one seed of 4 bytes
  * told           a leader tells its successor to start an election */
 #include <arpa/inet.h>
 #include <poll.h>
@@ -32,6 +33,7 @@ static int id, term, vote, heartbeats, peer_socket, timer;
 static char role = 'F';
 static long timeout_ms, deadline_us;
 static int number; /* the random number behind timeout_ms */
+static unsigned own_seed;
 
 static bool has_style(const char *name)
 {
@@ -75,7 +77,7 @@ static void timer_set(long ms)
 
 static void election_timer_restart(void)
 {
-    number = (int)random();
+    number = has_style("seeded") ? rand_r(&own_seed) : (int)random();
     timer_set(150 + (has_style("fixed") ? 30 * id : number % 150));
 }
 
@@ -166,6 +168,8 @@ int main(int argc, char **argv)
     setlinebuf(stdout);
     style = argv[1];
     id = argv[2][0] - '0';
+    if (has_style("seeded") && getrandom(&own_seed, sizeof own_seed, 0) != sizeof own_seed)
+        return 2;
     timer = timerfd_create(CLOCK_MONOTONIC, 0);
     peer_socket = socket(AF_INET, SOCK_DGRAM, 0);
     const struct sockaddr_in address = address_of(id);

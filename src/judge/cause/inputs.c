@@ -12,6 +12,7 @@
 
 /* How far back a draw is looked for. A node that draws less often than that draws for something else. */
 #define EVENTS_BACK 50000
+#define EVENTS_AFTER 1000
 
 /* Events from `first` up to but without `last`. */
 static bool events_each(struct store *s, uint32_t process, uint64_t first, uint64_t last,
@@ -38,24 +39,27 @@ static bool timer_add(struct chain_step *step, struct store *s, const struct sto
     struct timer_watch *watch = timer_watch_create();
     uint64_t first = step->at.sequence > EVENTS_BACK ? step->at.sequence - EVENTS_BACK : 0;
     char name[96];
-    const bool is_read = events_each(s, p->number, first, step->at.sequence, timer_event, watch, e);
+    const uint64_t at = step->at.sequence;
+    bool is_read = events_each(s, p->number, first, at, timer_event, watch, e);
     const struct timer_wakeup wakeup = timer_watch_wakeup(watch);
+    /* A candidate may draw its next timeout after it has sent its requests. */
+    is_read = is_read && events_each(s, p->number, at, at + EVENTS_AFTER, timer_event, watch, e);
+    const bool may_be_seed = !timer_watch_draws_again(watch);
     timer_watch_destroy(watch);
     if (!is_read || !wakeup.sequence)
         return is_read;
     step->waited = wakeup.sequence;
     sentence_say(&step->says, "; its election timer had fired");
-    if (!wakeup.draw.sequence)
+    if (!wakeup.draw.sequence || may_be_seed)
         return true;
     step->drawn = wakeup.draw.sequence;
     event_name(p, step->drawn, name, sizeof name);
-    sentence_say(&step->says, " (timeout chosen at {} with {})", say_event(name), say_text(wakeup.draw.source));
+    sentence_say(&step->says, wakeup.is_of_timer ? " (timeout chosen at {} with {})" : " (last random number at {}, from {})",
+                 say_event(name), say_text(wakeup.draw.source));
     return true;
 }
 
 /* --- what an apply took from outside --- */
-
-#define EVENTS_AFTER 1000
 
 struct taken {
     uint64_t sequence; /* UINT64_MAX: nothing */

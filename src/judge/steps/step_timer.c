@@ -42,6 +42,8 @@ void step_timers_event(struct step_timers *all, const struct trace_event *event)
         map_put(&all->processes, event->process, all->running);
     }
     timer_watch_see(all->running->watch, event);
+    if (timer_is_draw(event) && timer_watch_draws_again(all->running->watch))
+        map_put(&all->drawing, event->process, all);
     if (event->code == TRACE_END) { /* A test's script may start thousands of processes. */
         timer_watch_destroy(all->running->watch);
         free(map_remove(&all->processes, event->process));
@@ -226,7 +228,7 @@ static enum step_timer_kind kind_of(const struct raft_step *step)
     return may_be_asked && follows && step->after.term > step->before.term ? STEP_TIMER_OVERTAKEN : STEP_TIMER_NONE;
 }
 
-void step_timer_finish(struct raft_step *step)
+void step_timer_finish(const struct step_timers *all, struct raft_step *step)
 {
     struct step_timer *t = &step->timer;
     t->kind = kind_of(step);
@@ -236,6 +238,8 @@ void step_timer_finish(struct raft_step *step)
         t->has_timed_out = false;
     if (t->setting.length || !t->has_timed_out)
         t->last_draw = 0;
+    if (!map_get(&all->drawing, step->at.process))
+        t->last_draw = t->setting.drawn = 0;
 
     const bool skips_terms = step->before.term && step->after.term > step->before.term + 1;
     if (t->kind == STEP_TIMER_ELECTION && skips_terms) { /* Its elections in between were not seen. */
@@ -256,5 +260,6 @@ void step_timers_fini(struct step_timers *all)
             timer_watch_destroy(p->watch);
     }
     map_free(&all->processes);
+    map_fini(&all->drawing);
     free(all->node);
 }

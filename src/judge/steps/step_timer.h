@@ -7,6 +7,7 @@
 
 struct step_timers {
     struct map processes;
+    struct map drawing;            /* the set of processes for which timer_watch_draws_again holds */
     struct timed_process *running; /* that of the latest event */
     struct timed_node *node;
     size_t nodes;
@@ -22,6 +23,6 @@ void step_timers_arrival(struct step_timers *all, const struct flow_at *at, uint
 void step_timers_fact(struct step_timers *all, const struct raft_observation *seen, struct raft_step *step,
                       unsigned changes, const struct step_state *now);
 /* Decides what the timer meant to the finished step. */
-void step_timer_finish(struct raft_step *step);
+void step_timer_finish(const struct step_timers *all, struct raft_step *step);
 
 #endif

@@ -84,7 +84,7 @@ static void oldest_finish(struct steps *s)
         step->changes &= ~STEP_CHANGE(RAFT_VIEW_FOLLOWER);
     else
         step->changes &= ~STEP_CHANGE(RAFT_VIEW_CANDIDATE);
-    step_timer_finish(step);
+    step_timer_finish(&s->timers, step);
     if (s->fn)
         s->fn(s->context, step);
 }

@@ -38,6 +38,9 @@ struct waiter {
 
     struct timer_setting timer; /* its first wait after a restart, if that was Raft's timer */
     uint64_t restarts;          /* as timer_watch.restarts was then */
+
+    struct timer_setting drawn_wait; /* its latest wait of a new length just after a random number */
+    uint64_t first_draw_turn;
 };
 
 struct arming {
@@ -62,9 +65,10 @@ struct timer_watch {
     struct flow_at restart;
     struct alarm alarm[ALARMS];
     size_t alarms;
-    uint64_t clock; /* the latest value of CLOCK_MONOTONIC that it read */
-    uint64_t input; /* the event of its latest input */
-    struct timer_draw draw;
+    uint64_t clock;         /* the latest value of CLOCK_MONOTONIC that it read */
+    uint64_t input;         /* the event of its latest input */
+    struct timer_draw draw; /* the latest that may be a timeout */
+    bool draws_again;
     uint64_t restart_draw;
     struct timer_wakeup wakeup;
 };
@@ -124,14 +128,17 @@ static bool may_be_timeout(const struct trace_event *event)
 static void draw_see(struct timer_watch *w, struct waiter *t, const struct trace_event *event)
 {
     const struct trace_bytes name = event->field_bytes[0];
+    if (!may_be_timeout(event))
+        return;
     w->draw = (struct timer_draw){event->sequence, event->time, "getrandom"};
     if (event->code == TRACE_DRAW && name.data)
         snprintf(w->draw.source, sizeof w->draw.source, "%.*s", (int)MIN(name.length, sizeof w->draw.source - 1),
                  (const char *)name.data);
-    if (!may_be_timeout(event))
-        return;
     t->turn.draw = w->draw;
     t->turn.draws++;
+    if (!t->first_draw_turn)
+        t->first_draw_turn = t->turn.number;
+    w->draws_again |= t->first_draw_turn != t->turn.number;
 }
 
 /* ---- alarms ---- */
@@ -245,6 +252,11 @@ static uint64_t wait_length(const struct timer_watch *w, const struct trace_even
     return ms < 0 ? FOREVER : (uint64_t)ms * MILLISECOND;
 }
 
+static bool has_just_drawn(const struct waiter *t)
+{
+    return t->turn.draws == 1 && is_near(t->turn.draw.time, t->time);
+}
+
 /* Raft's timer, if the thread's first wait after a restart has its whole length. */
 static struct timer_setting timer_of_wait(const struct timer_watch *w, const struct waiter *t,
                                           struct timer_setting wait)
@@ -254,11 +266,10 @@ static struct timer_setting timer_of_wait(const struct timer_watch *w, const str
     if (wait.length == FOREVER || is_near(wait.length, t->tick))
         return none;
 
-    const bool has_drawn = t->turn.draws == 1 && is_near(t->turn.draw.time, t->time);
     const bool is_new_deadline = !is_near(wait.due, t->wait.due) && !is_near(wait.due, t->timer.due);
     if (!is_new_deadline)
         return none;
-    if (has_drawn && (is_first || t->turn.has_restart)) {
+    if (has_just_drawn(t) && (is_first || t->turn.has_restart)) {
         if (!is_near(wait.length, t->wait.length) && !is_near(wait.length, t->timer.length))
             wait.draw = t->turn.draw;
         return wait;
@@ -287,6 +298,10 @@ static void wait_begin(struct timer_watch *w, struct waiter *t, const struct tra
     }
     if (t->turn.has_restart && t->turn.draws == 1)
         w->restart_draw = t->turn.draw.sequence;
+    if (has_just_drawn(t) && !is_near(wait.length, t->wait.length) && !is_near(wait.due, t->wait.due)) {
+        t->drawn_wait = wait;
+        t->drawn_wait.draw = t->turn.draw;
+    }
     t->wait = wait;
     t->wait_after = t->sequence;
     t->is_waiting = true;
@@ -300,10 +315,12 @@ static void wait_end(struct timer_watch *w, struct waiter *t, const struct trace
     if (!t->has_timed_out)
         return;
 
-    w->wakeup = (struct timer_wakeup){event->sequence, w->draw};
+    w->wakeup = (struct timer_wakeup){event->sequence, .draw = w->draw};
+    if (!w->alarms && t->drawn_wait.draw.sequence && is_near(t->drawn_wait.due, t->wait.due))
+        w->wakeup = (struct timer_wakeup){event->sequence, t->drawn_wait.draw, .is_of_timer = true};
     for (const struct alarm *a = w->alarm; a < w->alarm + w->alarms; a++) {
         if (a->present.setting.draw.sequence && is_near(a->present.setting.due, t->wait.due))
-            w->wakeup.draw = a->present.setting.draw;
+            w->wakeup = (struct timer_wakeup){event->sequence, a->present.setting.draw, .is_of_timer = true};
     }
 }
 
@@ -396,6 +413,11 @@ struct timer_reading timer_watch_read(struct timer_watch *w, const struct flow_a
 struct timer_wakeup timer_watch_wakeup(const struct timer_watch *w)
 {
     return w->wakeup;
+}
+
+bool timer_watch_draws_again(const struct timer_watch *w)
+{
+    return w->draws_again;
 }
 
 struct timer_watch *timer_watch_create(void)

@@ -33,6 +33,7 @@ struct timer_reading {
 struct timer_wakeup {
     uint64_t sequence;
     struct timer_draw draw; /* that of the timer which was due, or else the latest */
+    bool is_of_timer;
 };
 
 struct timer_watch *timer_watch_create(void);
@@ -42,6 +43,9 @@ void timer_watch_see(struct timer_watch *w, const struct trace_event *event);
 void timer_watch_restart(struct timer_watch *w, const struct flow_at *at);
 struct timer_reading timer_watch_read(struct timer_watch *w, const struct flow_at *at);
 struct timer_wakeup timer_watch_wakeup(const struct timer_watch *w);
+/* Whether a thread has drawn in two of its turns, as a node does that draws each timeout. Otherwise the process may
+ * only have read seeds, and no event shows what it made of them. */
+bool timer_watch_draws_again(const struct timer_watch *w);
 
 bool timer_is_draw(const struct trace_event *event);
 
