@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "formats/fields.h"
 #include "formats/schema.h"
 #include "protocol/generic_parts.h"
 #include "util/alloc.h"
@@ -27,6 +28,8 @@ static size_t trees_input(const uint8_t *data, size_t size)
 {
     struct generic g = {0};
     trees_find(data, size, trees_input_see, &g);
+    char fields[80];
+    fields_text(data, size, '"', fields, sizeof fields);
     generic_interpret(&g);
     EACH_MESSAGE (m, &g) {
         if (m->end > size || (m->pair && m->pair->pair != m))

@@ -77,8 +77,8 @@ static const struct arrow {
     {"machine", "graph code trace"},
     {"graph", "syntax values code source probe tracer replay program store trace"},
     {"why", "syntax steps fields values graph code source probe tracer replay program raft protocol flow store trace"},
-    {"verdict",
-     "syntax crash steps diff history raft source probe waits incident failure protocol flow replay store trace"},
+    {"verdict", "syntax crash steps diff history raft source probe waits incident failure formats protocol flow replay "
+                "store trace"},
     {"cause", "code steps verdict why source raft probe failure protocol replay program store trace"},
     {"stall", "cause verdict raft incident protocol simulate store trace"},
     {"fingerprint", "stall cause verdict raft incident failure simulate store trace"},
@@ -130,7 +130,7 @@ static const struct arrow {
     {"watch", "jvm store trace"},
     {"jvm/agent", "jvm trace"},
     {"views", "clients history fields log export report patch verify explore answer screen sections doc conclude cause "
-              "verdict why diff steps "
+              "verdict why diff steps formats "
               "raft code source probe tracer failure index protocol flow runner simulate replay record store trace"},
     {"page",
      "views report clients fields graph question steps answer describe screen sections doc conclude proof promise "

@@ -118,7 +118,7 @@ static void failure_rows_make(struct explanation *x, const struct conclusion_run
     failed_section(d, a, run);
     failure_source_section(d, a);
     race_section(d, a);
-    if (!verdict_violation(v) || !v->cause.rule_break)
+    if (!account_has_cause(a))
         files_section(d, a, run);
     panics_section(d, a, run);
     if (a->diagnosis)

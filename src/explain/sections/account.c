@@ -149,18 +149,22 @@ void asked_section(struct doc *d, const struct account *a)
     doc_section(d, SECTION_ASKED);
     for (size_t i = 0; i < a->answers; i++) {
         const struct account_answer *answer = &a->answer[i];
+        if (account_has_cause(a) && (i || !answer->is_answered)) /* Only the last answer leads to the failure. */
+            return;
         doc_say(d, DOC_PLAIN, answer->event, "%s", answer->node);
         if (*answer->state)
             doc_append(d, ", %s,", answer->state);
         if (answer->is_answered)
-            doc_append(d, " had answered %s%swith %s,", answer->request, *answer->request ? " " : "", answer->answer);
+            doc_append(d, " had answered %s%swith %s", answer->request, *answer->request ? " " : "", answer->answer);
         else if (answer->is_refused)
             doc_append(d, " had refused the connection");
         else
             doc_append(d, " had not answered %s, sent", *answer->request ? answer->request : "a request");
 
         char before[TEXT_MAX];
-        doc_append(d, " %s before%s", text_duration(answer->before, before, sizeof before), i ? "" : " the failure");
+        if (!account_has_cause(a))
+            doc_append(d, "%s %s before%s", answer->is_answered ? "," : "",
+                       text_duration(answer->before, before, sizeof before), i ? "" : " the failure");
     }
 }
 

@@ -347,6 +347,11 @@ static bool is_by_server(const struct account *a, const struct conclusion_run *r
            !a->item->test[0];
 }
 
+bool account_has_cause(const struct account *a)
+{
+    return verdict_violation(a->verdict) && a->verdict->cause.rule_break;
+}
+
 /* What the command asked last, and what was different when it passed. */
 static void compare(struct account *a, struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {

@@ -137,6 +137,7 @@ bool account_has_failed(const struct account *a); /* accepts NULL */
 void account_item(const struct failure_item *item, char *out, size_t size);
 /* Do words name the failure, and not only the last that was said? Beside a violation nothing else is worth a line. */
 bool account_is_telling(const struct account *a);
+bool account_has_cause(const struct account *a); /* A broken rule explains a violation. */
 /* Whether the process is the test program that reported the failure. */
 bool account_is_failed_test(const struct account *a, const struct store_process *p);
 

@@ -49,8 +49,8 @@ static void quote_message(const char *text, size_t length, bool is_answer, char 
     if (error && length - (size_t)(last - text) >= size)
         last = error;
     observed_text(text, length, is_answer, out, size);
-    if (*out && last != text)
-        observed_text(last, length - (size_t)(last - text), is_answer, out, size);
+    const char *from = *out ? last : text;
+    (is_answer ? observed_answer_words : observed_request_words)(from, (size_t)(text + length - from), out, size);
 }
 
 /* A server that hangs may never accept the connection. Its listening socket still names it. */
@@ -75,9 +75,8 @@ static void tell(struct account *a, const struct observed *o, const struct obser
     quote_message(x->sent, x->sent_length, false, answer->request, sizeof answer->request);
     if (x->is_answered)
         quote_message(x->heard, x->heard_length, true, answer->answer, ANSWER_WORDS);
-    if (x->is_answered && !answer->answer[0])
-        snprintf(answer->answer, sizeof answer->answer, "%zu%s bytes", x->heard_length,
-                 x->heard_length == OBSERVED_HEARD ? " or more" : "");
+    if (x->is_answered && !answer->answer[0]) /* It has only white space. */
+        text_size(x->heard_length, answer->answer, sizeof answer->answer);
     if (server || !x->is_refused)
         snprintf(answer->node, sizeof answer->node, "%s", server ? server->node : "a process that was not recorded");
     else

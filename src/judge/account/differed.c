@@ -135,18 +135,22 @@ void differed_inside(const struct observed *failed, const struct observed *passe
 
 static void words_of(const struct observed_exchange *x, char *question, char *answer, size_t size)
 {
-    observed_text(x->sent, x->sent_length, false, question, size);
-    observed_text(x->heard, x->heard_length, true, answer, size);
+    observed_request_words(x->sent, x->sent_length, question, size);
+    observed_answer_words(x->heard, x->heard_length, answer, size);
 }
 
 /* The latest answer to the same question by the same node; NULL: it was not asked. */
-static const struct observed_exchange *find_same(const struct observed *o, const char *node, const char *question)
+static const struct observed_exchange *find_same(const struct observed *o, const char *node,
+                                                 const struct observed_exchange *like)
 {
-    char asked[OBSERVED_WORDS], answer[OBSERVED_WORDS];
+    char question[OBSERVED_WORDS], asked[OBSERVED_WORDS];
+    observed_request_words(like->sent, like->sent_length, question, sizeof question);
     for (size_t i = 0; i < OBSERVED_EXCHANGES; i++) {
         const struct observed_exchange *x = &o->exchange[i];
-        words_of(x, asked, answer, sizeof asked);
-        if (x->is_answered && !strcmp(observed_node(o, x->server), node) && !strcmp(asked, question))
+        observed_request_words(x->sent, x->sent_length, asked, sizeof asked);
+        const bool has_same_bytes = x->sent_length == like->sent_length && !memcmp(x->sent, like->sent, x->sent_length);
+        const bool is_same = *question ? !strcmp(asked, question) : has_same_bytes;
+        if (x->is_answered && is_same && !strcmp(observed_node(o, x->server), node))
             return x;
     }
     return NULL;
@@ -234,15 +238,15 @@ void differed_answers(const struct observed *failed, const struct observed *pass
         char question[OBSERVED_WORDS], answer[OBSERVED_WORDS], asked[OBSERVED_WORDS], other[OBSERVED_WORDS];
         const char *node = observed_node(failed, x->server);
         words_of(x, question, answer, sizeof question);
-        if (!*node || !(same = find_same(passed, node, question)))
+        if (!*node || !(same = find_same(passed, node, x)))
             continue;
         words_of(same, asked, other, sizeof asked);
         if (!x->is_answered && (x->sent_length || x->is_refused)) {
             snprintf(out->text, sizeof out->text, "%s did not answer %.120s (it answered `%.120s` in the passing run)",
-                     node, question, other);
+                     node, *question ? question : "a request", other);
             return;
         }
-        const struct observed_exchange *latest = find_same(failed, node, question);
+        const struct observed_exchange *latest = find_same(failed, node, x);
         if (latest != x || inputs_same_output(inputs, answer, other))
             continue;
         const struct answered here = answered(failed, x), there = answered(passed, same);

@@ -91,6 +91,8 @@ static void compare_all(const struct account *a, struct pair *p, const struct ob
         compare_inputs(p->inputs, INPUTS_ENVIRONMENT, d);
     if (!*d->text && passed)
         differed_inside(failed, passed, d);
+    if (account_has_cause(a)) /* Each run has its own leaders and answers. */
+        return;
     if (!*d->text && passed)
         differed_answers(failed, passed, p->inputs, d);
     if (!*d->text)

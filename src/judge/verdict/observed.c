@@ -8,6 +8,7 @@
 
 #include <xxhash.h>
 
+#include "formats/fields.h"
 #include "history/http_reads.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -37,41 +38,70 @@ static void put_line(const char *text, size_t length, char *out, size_t size)
     out[used] = '\0';
 }
 
-/* A chunked body starts with the size of its first chunk, which is not part of the content. */
-static void put_body(const char *head, const char *body, char *out, size_t size)
+/* Only the first OBSERVED_HEARD bytes of a message are kept, so its last character may be cut. */
+static bool is_text(const char *text, size_t length)
 {
-    const char *encoding = strcasestr(head, "\r\nTransfer-Encoding: chunked");
-    const char *chunk = encoding && encoding < body ? strstr(body, "\r\n") : NULL;
-    if (chunk)
-        put_line(chunk + 2, strnlen(chunk + 2, strtoul(body, NULL, 16)), out, size);
-    else
-        put_line(body, strlen(body), out, size);
+    return plain_prefix_length(text, length) + (length == OBSERVED_HEARD ? 3 : 0) >= length;
 }
 
-void observed_text(const char *text, size_t length, bool is_answer, char *out, size_t size)
+/* Without `is_shown`, only text is put. */
+static void put_content(const char *text, size_t length, bool is_shown, char *out, size_t size)
 {
-    size_t printable = 0;
-    const char *body = strstr(text, "\r\n\r\n");
+    const size_t used = strlen(out);
+    if (used + sizeof "..." > size || (is_shown && fields_text(text, length, '"', out + used, size - used)))
+        return;
+    if (is_text(text, length))
+        put_line(text, length, out, size);
+    else if (is_shown)
+        snprintf(out + used, size - used, "%zu%s byte%s", length, length == OBSERVED_HEARD ? " or more" : "",
+                 length == 1 ? "" : "s");
+}
+
+/* A chunked body starts with the size of its first chunk, which is not part of the content. */
+static void put_body(const char *head, size_t length, bool is_shown, char *out, size_t size)
+{
+    const char *blank = strstr(head, "\r\n\r\n"), *end = head + length;
+    const char *encoding = strcasestr(head, "\r\nTransfer-Encoding: chunked");
+    if (!blank || blank + 4 > end)
+        return;
+    const char *body = blank + 4;
+    const char *chunk = encoding && encoding < body ? memmem(body, (size_t)(end - body), "\r\n", 2) : NULL;
+    if (chunk)
+        put_content(chunk + 2, MIN((size_t)(end - chunk - 2), strtoul(body, NULL, 16)), is_shown, out, size);
+    else
+        put_content(body, (size_t)(end - body), is_shown, out, size);
+}
+
+static void put_message(const char *text, size_t length, bool is_answer, bool is_shown, char *out, size_t size)
+{
     *out = '\0';
     if (is_http(text) && is_answer) {
         const char *status = strchr(text, ' ');
         if (status && strncmp(status, " 200", 4) != 0)
             snprintf(out, size, "%.*s ", (int)strcspn(status + 1, "\r\n"), status + 1);
-        if (body)
-            put_body(text, body + 4, out, size);
+        put_body(text, length, is_shown, out, size);
         if (!*out && status) /* the body was not read */
             snprintf(out, size, "%.*s", (int)strcspn(status + 1, "\r\n"), status + 1);
         return;
     }
     const char *version = strstr(text, " HTTP/1.");
-    if (version) {
-        put_line(text, (size_t)(version - text), out, size);
-        return;
-    }
-    for (const char *p = text; *p; p++)
-        printable += (unsigned char)*p >= ' ' || isspace((unsigned char)*p);
-    if (strlen(text) == length && printable == length)
-        put_line(text, length, out, size);
+    put_content(text, version ? (size_t)(version - text) : length, is_shown, out, size);
+}
+
+void observed_text(const char *text, size_t length, bool is_answer, char *out, size_t size)
+{
+    put_message(text, length, is_answer, false, out, size);
+}
+
+void observed_answer_words(const char *text, size_t length, char *out, size_t size)
+{
+    put_message(text, length, true, true, out, size);
+}
+
+void observed_request_words(const char *text, size_t length, char *out, size_t size)
+{
+    if (!fields_text(text, length, '"', out, size))
+        observed_text(text, length, false, out, size);
 }
 
 const struct store_process *observed_process(const struct observed *o, uint32_t number)
@@ -146,12 +176,12 @@ static void describe_request(struct observed_request *q, const char *text, size_
 {
     char plain[OBSERVED_HEARD + 1];
     const char *body = strstr(text, "\r\n\r\n");
-    observed_text(text, length, false, q->text, sizeof q->text);
+    observed_request_words(text, length, q->text, sizeof q->text);
     if (is_http(text) && *q->text) {
         size_t used = strlen(q->text);
         if (body && body[4] && used + 8 < sizeof q->text) {
             memcpy(q->text + used, ": ", 3);
-            put_line(body + 4, strlen(body + 4), q->text, sizeof q->text);
+            put_body(text, length, true, q->text, sizeof q->text);
         }
         snprintf(plain, sizeof plain, "%s", q->text);
         length = strlen(plain);

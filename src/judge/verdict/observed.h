@@ -55,6 +55,10 @@ const char *observed_node(const struct observed *o, uint32_t number); /* "" wher
 
 /* The text of a message: of HTTP what was asked for, or the body; of others their words. "" where it is none. */
 void observed_text(const char *text, size_t length, bool is_answer, char *out, size_t size);
+/* The same for a sentence: a message that DRD can decode has its fields. Of other binary data, an answer has its size,
+ * and a request is "". */
+void observed_request_words(const char *text, size_t length, char *out, size_t size);
+void observed_answer_words(const char *text, size_t length, char *out, size_t size);
 uint64_t observed_time(const struct observed_exchange *x);
 
 #endif

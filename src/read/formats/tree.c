@@ -1,6 +1,7 @@
 #include "formats/tree.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <nettle/base64.h>
 #include <sys/param.h>
 
@@ -83,11 +84,19 @@ static size_t json_read(const uint8_t *data, size_t length, json_t **tree)
     return *tree || error.position > ENCODED_LEAST ? MIN((size_t)error.position, length) : 0;
 }
 
-static json_t *tree_of_msgpack(const msgpack_object *o)
+/* For comparisons, it is enough that equal values give equal trees. `is_exact` is for trees that people read. */
+static json_t *tree_of_msgpack(const msgpack_object *o, bool is_exact)
 {
     const uint8_t *bytes;
     size_t length;
     json_t *tree;
+    if (is_exact && (o->type == MSGPACK_OBJECT_FLOAT32 || o->type == MSGPACK_OBJECT_FLOAT64))
+        return json_real(o->via.f64) ?: json_sprintf("%g", o->via.f64);
+    if (is_exact && o->type == MSGPACK_OBJECT_POSITIVE_INTEGER && o->via.u64 > INT64_MAX)
+        return json_sprintf("%" PRIu64, o->via.u64);
+    if (is_exact && o->type == MSGPACK_OBJECT_EXT)
+        return json_stringn_nocheck(o->via.ext.ptr, o->via.ext.size);
+
     switch (o->type) {
     case MSGPACK_OBJECT_BOOLEAN: return json_boolean(o->via.boolean);
     case MSGPACK_OBJECT_POSITIVE_INTEGER:
@@ -95,14 +104,17 @@ static json_t *tree_of_msgpack(const msgpack_object *o)
     case MSGPACK_OBJECT_ARRAY:
         tree = json_array();
         for (size_t i = 0; i < o->via.array.size; i++)
-            json_array_append_new(tree, tree_of_msgpack(&o->via.array.ptr[i]));
+            json_array_append_new(tree, tree_of_msgpack(&o->via.array.ptr[i], is_exact));
         return tree;
     case MSGPACK_OBJECT_MAP:
         tree = json_object();
         for (size_t i = 0; i < o->via.map.size; i++) {
-            char *key =
-                mp_bytes(&o->via.map.ptr[i].key, &bytes, &length) ? xstrndup((const char *)bytes, length) : NULL;
-            json_object_set_new(tree, key, tree_of_msgpack(&o->via.map.ptr[i].val));
+            const msgpack_object *name = &o->via.map.ptr[i].key;
+            char *key = mp_bytes(name, &bytes, &length) ? xstrndup((const char *)bytes, length) : NULL;
+            if (is_exact && name->type == MSGPACK_OBJECT_POSITIVE_INTEGER)
+                key = xasprintf("%" PRIu64, name->via.u64);
+            if (json_object_set_new(tree, key, tree_of_msgpack(&o->via.map.ptr[i].val, is_exact)) && is_exact)
+                json_object_set_new(tree, "...", json_string("..."));
             free(key);
         }
         return tree;
@@ -122,9 +134,39 @@ static size_t msgpack_read(const uint8_t *data, size_t length, json_t **tree)
 
     msgpack_zone *zone = msgpack_zone_new(MSGPACK_ZONE_CHUNK_SIZE);
     const msgpack_object *o = zone ? mp_read(zone, data, length, &(size_t){0}) : NULL;
-    *tree = o ? tree_of_msgpack(o) : NULL;
+    *tree = o ? tree_of_msgpack(o, false) : NULL;
     msgpack_zone_free(zone);
     return scan.at;
+}
+
+static size_t gob_exact_read(const uint8_t *data, size_t length, json_t **tree)
+{
+    struct gob_stream gob = {.steps = STEPS_PER_BYTE * length, .is_exact = true};
+    size_t at = 0;
+    for (size_t used = 1; used && !*tree && at < length; at += used)
+        used = gob_read(&gob, data + at, length - at, tree);
+    json_decref(gob.types);
+    return at;
+}
+
+size_t tree_exact_read(const uint8_t *data, size_t length, json_t **tree)
+{
+    size_t used = 0;
+    *tree = NULL;
+    if (*data == '{') {
+        json_error_t error;
+        *tree = json_loadb((const char *)data, length, JSON_DISABLE_EOF_CHECK | JSON_REJECT_DUPLICATES, &error);
+        for (used = (size_t)error.position; used < length && (data[used] == '\r' || data[used] == '\n');)
+            used++;
+    } else if (*data >> 5 == 4 || (*data >= 0xdc && *data <= 0xdf)) { /* a map or an array */
+        msgpack_zone *zone = msgpack_zone_new(MSGPACK_ZONE_CHUNK_SIZE);
+        const msgpack_object *o = zone ? mp_read(zone, data, length, &used) : NULL;
+        *tree = o ? tree_of_msgpack(o, true) : NULL;
+        msgpack_zone_free(zone);
+    }
+    if (!*tree)
+        used = gob_exact_read(data, length, tree);
+    return *tree ? used : 0;
 }
 
 /* net/rpc sends a header before each body. */

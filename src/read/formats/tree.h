@@ -25,6 +25,9 @@ typedef void (*tree_fn)(void *context, const struct tree_message *m);
 
 /* Finds JSON, gob and msgpack in one direction of a connection: in HTTP/1, in Go's net/rpc, or in any framing. */
 void trees_find(const uint8_t *data, size_t length, tree_fn fn, void *context);
+/* Reads the one JSON object, msgpack map or array, or gob value with its types at `data`, and alters no number. Returns
+ * its length, or 0 if there is none. */
+size_t tree_exact_read(const uint8_t *data, size_t length, json_t **tree);
 /* A new reference to the value, or to the tree that it encodes if it is such a string. */
 json_t *tree_unwrap(json_t *value);
 /* Appends the values without their names, in the order of the names. Equal trees give equal bytes. */
@@ -34,7 +37,8 @@ bool tree_is_zero(json_t *value);
 /* tree_gob.c. Zeros are the start of a stream; json_decref frees `types`. */
 struct gob_stream {
     json_t *types;
-    size_t steps; /* that its reader may still take */
+    size_t steps;  /* that its reader may still take */
+    bool is_exact; /* Numbers keep their values, and not only their bits. Omitted fields stay omitted. */
 };
 /* The length of the message at `data`; 0: there is none. A message that defines a type has no tree. */
 size_t gob_read(struct gob_stream *s, const uint8_t *data, size_t length, json_t **tree);

@@ -2,6 +2,8 @@
  * definition is a value too, so one decoder reads both. */
 #include "formats/tree.h"
 
+#include <inttypes.h>
+
 #include "util/json_read.h"
 
 enum { BOOL = 1, INT, UINT, FLOAT, BYTES, STRING, COMPLEX, INTERFACE };
@@ -124,7 +126,7 @@ static json_t *struct_read(struct reader *r, int64_t id)
     /* An interface among the fields may define this type again. */
     json_t *fields = json_incref(json_object_get(type_find(r, id, "struct"), "fields"));
     json_t *tree = json_object();
-    for (size_t i = 0; i < json_array_size(fields) && steps_take(r, 1); i++) {
+    for (size_t i = 0; i < json_array_size(fields) && !r->stream->is_exact && steps_take(r, 1); i++) {
         const struct field f = field_of(id, fields, i);
         const bool is_number = f.type == INT || f.type == UINT;
         json_object_set_new(tree, f.name, f.type == BOOL ? json_false() : is_number ? json_integer(0) : json_null());
@@ -152,7 +154,8 @@ static json_t *map_read(struct reader *r, int64_t key_type, int64_t item)
     for (size_t count = count_read(r); count && !r->is_bad; count--) {
         char number[TEXT_MAX];
         json_t *key = value_read(r, key_type);
-        text_number((uint64_t)json_integer_value(key), number, sizeof number);
+        r->is_bad |= r->stream->is_exact && !json_is_string(key) && !json_is_integer(key);
+        snprintf(number, sizeof number, r->stream->is_exact ? "%lld" : "%llu", json_integer_value(key));
         json_object_set_new(tree, json_string_value(key) ?: number, value_read(r, item));
         json_decref(key);
     }
@@ -201,13 +204,23 @@ static json_t *compound_read(struct reader *r, int64_t id)
     return string_read(r);
 }
 
+static json_t *number_read(struct reader *r, int64_t id)
+{
+    const uint64_t bits = unsigned_read(r), swapped = __builtin_bswap64(bits);
+    double real;
+    memcpy(&real, &swapped, sizeof real);
+    if (r->stream->is_exact && id == FLOAT)
+        return json_real(real) ?: json_sprintf("%g", real);
+    return r->stream->is_exact && bits > INT64_MAX ? json_sprintf("%" PRIu64, bits) : json_integer((json_int_t)bits);
+}
+
 static json_t *value_read(struct reader *r, int64_t id)
 {
     switch (id) {
     case BOOL: return json_boolean(unsigned_read(r));
     case INT: return json_integer(signed_read(r));
     case UINT:
-    case FLOAT: return json_integer((json_int_t)unsigned_read(r)); /* The bits of a float are enough to compare it. */
+    case FLOAT: return number_read(r, id);
     case BYTES:
     case STRING: return string_read(r);
     default: break;

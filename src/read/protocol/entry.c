@@ -1,9 +1,11 @@
 /* Log entries, as all adapters make them. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <xxhash.h>
 
+#include "formats/fields.h"
 #include "protocol/adapter.h"
 #include "protocol/entry_names.h"
 #include "util/alloc.h"
@@ -41,7 +43,11 @@ void entry_content(struct raft_entry *entry, char type, const void *content, siz
 {
     entry->type = type;
     entry->digest = XXH3_64bits_withSeed(content, length, (uint64_t)(uint8_t)type);
-    entry_text(entry->text, sizeof entry->text, content, length);
+    /* A command that is text stays as its author wrote it. Double quotes will enclose the whole command. */
+    const size_t start = MIN(length, sizeof entry->text);
+    const bool is_binary = plain_prefix_length(content, start) < start;
+    if (!is_binary || !fields_text(content, length, '\'', entry->text, sizeof entry->text))
+        entry_text(entry->text, sizeof entry->text, content, length);
     entry_names_see(entry->digest, content, length);
 }
 

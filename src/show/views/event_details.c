@@ -1,6 +1,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "formats/fields.h"
 #include "trace/java.h"
 #include "trace/names.h"
 #include "util/text.h"
@@ -9,8 +10,9 @@
 
 static void put_block(const char *name, struct trace_bytes bytes, FILE *out)
 {
-    char size[TEXT_MAX];
-    fprintf(out, "  %-16s %s\n", name, text_size(bytes.length, size, sizeof size));
+    char size[TEXT_MAX], fields[WORDS_QUOTE] = "";
+    fields_text(bytes.data, bytes.length, '"', fields, sizeof fields);
+    fprintf(out, "  %-16s %s%s%s\n", name, text_size(bytes.length, size, sizeof size), *fields ? ": " : "", fields);
     text_hexdump(bytes.data, bytes.length, "    ", out);
 }
 

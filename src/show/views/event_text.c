@@ -7,6 +7,7 @@
 #include "drd/drd.h"
 #include "trace/inside.h"
 #include "trace/message_mark.h"
+#include "trace/numbers.h"
 #include "trace/request_mark.h"
 #include "trace/preemption.h"
 #include "util/text.h"
@@ -57,7 +58,7 @@ static void put_call(const struct trace_event *e, int quote, FILE *out)
     }
     if (data && data->length && quote > 0) {
         fputs("  ", out);
-        words_quoted(*data, (size_t)quote, out);
+        (e->call == SYS_getrandom ? words_hexadecimal : words_data)(*data, (size_t)quote, out);
     }
 }
 
@@ -128,7 +129,7 @@ static void put_mark(const struct trace_event *e, int quote, FILE *out)
                 (uint64_t)e->field[1], (uint64_t)e->field[2], (uint64_t)e->field[3]);
     if (e->field_bytes[4].length) {
         putc(' ', out);
-        words_quoted(e->field_bytes[4], (size_t)quote, out);
+        words_data(e->field_bytes[4], (size_t)quote, out);
     }
 }
 

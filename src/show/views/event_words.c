@@ -1,20 +1,67 @@
 #include "views/event_words.h"
 
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <stddef.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include "formats/fields.h"
 #include "trace/names.h"
 #include "util/text.h"
+
+#define LETTERS_LEAST 4 /* in a row, to count as a text among binary data; as in strings(1) */
+#define FIELDS_WIDER 2  /* The names of fields take about as much room as their values. */
 
 void words_quoted(struct trace_bytes bytes, size_t most, FILE *out)
 {
     char text[WORDS_QUOTE + 8];
     fputs(text_quote(bytes.data, bytes.length, text, most + 6 < sizeof text ? most + 6 : sizeof text), out);
+}
+
+void words_hexadecimal(struct trace_bytes bytes, size_t most, FILE *out)
+{
+    for (size_t i = 0; i < bytes.length && i < most / 2; i++)
+        fprintf(out, "%02x", bytes.data[i]);
+    fputs(bytes.length > most / 2 ? "..." : "", out);
+}
+
+/* Keys and values often stand between binary bytes: 0a05 "color" 1204 "blue". */
+static void binary_put(struct trace_bytes bytes, size_t most, FILE *out)
+{
+    size_t at = 0;
+    for (size_t used = 0; at < bytes.length && used < most;) {
+        size_t letters = 0;
+        while (at + letters < bytes.length && used + letters < most + LETTERS_LEAST && isprint(bytes.data[at + letters]))
+            letters++;
+        if (letters < LETTERS_LEAST) {
+            used += (size_t)fprintf(out, "%02x", bytes.data[at++]);
+            continue;
+        }
+        fputs(at ? " " : "", out);
+        words_quoted((struct trace_bytes){ bytes.data + at, letters }, WORDS_QUOTE, out);
+        at += letters;
+        used += letters;
+        fputs(at < bytes.length ? " " : "", out);
+    }
+    fputs(at < bytes.length ? "..." : "", out);
+}
+
+void words_data(struct trace_bytes bytes, size_t most, FILE *out)
+{
+    char text[WORDS_QUOTE];
+    const size_t shown = MIN(bytes.length, most);
+    if (fields_text(bytes.data, bytes.length, '"', text, MIN(FIELDS_WIDER * most, sizeof text)))
+        fputs(text, out);
+    else if (plain_prefix_length(bytes.data, MIN(bytes.length, most + MB_LEN_MAX)) >= shown)
+        words_quoted(bytes, most, out);
+    else
+        binary_put(bytes, most, out);
 }
 
 void words_address(struct trace_bytes bytes, FILE *out)

@@ -9,6 +9,9 @@
 #define WORDS_QUOTE 1000 /* most characters that words_quoted prints */
 
 void words_quoted(struct trace_bytes bytes, size_t most, FILE *out);
+void words_hexadecimal(struct trace_bytes bytes, size_t most, FILE *out);
+/* The data of a call: a message by its fields, text in quotes, and other bytes in hexadecimal. */
+void words_data(struct trace_bytes bytes, size_t most, FILE *out);
 
 /* "127.0.0.1:7001", "[::1]:7001", "unix:/run/x" out of a sockaddr as the kernel wrote it; "?" if it is none of these. */
 void words_address(struct trace_bytes bytes, FILE *out);
