@@ -85,7 +85,7 @@ shows '^error: .*3 columns, want 4' '^DRD found no cause\. It read no Raft in th
 expect 0 "$drd" simulate -o passed.drd -- true
 expect 2 "$drd" explain passed.drd
 ! grep -q '^\(error\|warning\)' out || wrong "a diagnostic for a run that passed"
-terminal passed.drd | grep -q VERDICT || wrong "a terminal gets no verdict"
+[ -z "$(terminal passed.drd)" ] && grep -q '^passed: ' out || wrong "a terminal gets no outcome"
 
 # ---- a test logs the warnings of its nodes; those that last to the failure are in SAID ----
 simulate logs sh -c 'say() { for i in 1 2 3 4 5 6; do echo "10:00:0$i.000 ERROR $1"; sleep 1; done; }

@@ -26,4 +26,20 @@ lacks '\\x|^PASSING|refused the connection'
 expect 0 "$drd" log --all @~1
 says '20 bytes Add command="a"' 'getrandom -> 1 byte [0-9a-f]{2} '
 lacks '\\x'
+
+# A terminal has the table on its first 30 lines, and a pass in a few.
+terminal() { DRD_PAGER='' NO_COLOR=1 script -qec "stty cols 80; '$drd' $* 2>err" /dev/null </dev/null | tr -d '\r' >all; }
+terminal explain @~1
+head -n 30 all >out
+says 'Result: .* index +n1 .* > [0-9]+ .*"b" c .*"c" c .* drd verify'
+terminal explain @passed
+mv all out
+says '^passed: .* compared: leaders, votes, logs .* not checked: .* drd log @passed'
+[ "$(wc -l <out)" -le 8 ] || wrong "the pass takes $(wc -l <out) lines"
+for command in 'log @~1' 'diff @passed @~1' 'triage @~1' 'show @~1' 'why @~1' 'blame @~1 2'; do
+    # shellcheck disable=SC2086
+    "$drd" $command >out 2>err || true
+    [ -s out ] || wrong "drd $command prints nothing"
+    lacks '\\x[0-9a-f]{2}'
+done
 leave

@@ -12,5 +12,8 @@ sed -E '/^    (\$|    SELECT|    \)|NEW| *-->)/b
     / times out$/d
     s/(the log is) [a-c ]+/\1 .../
     s/^( +index  A) .*/\1 ... B ... B .../
+    s/^( +index  n1) .*/\1 .../
+    s/^ +1  [0-9] "a" .*/    ... "a" c/
+    s/^( +term and command; c committed).*/\1.../
     s/^    >  +2 .*/    > ... "b" c ... "c" c/
     s/^    [0-9.]+ s .* leads .*/    ... leads term .../' "$1"

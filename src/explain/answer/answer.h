@@ -27,10 +27,21 @@ bool diagnostic_make_addition(struct diagnostic *d, const struct explanation *x,
  * nothing to report, or cannot be read. `d` is then empty. */
 bool diagnostic_read(struct diagnostic *d, const char *path, const char *run);
 
+/* The parts of a first screen that outcome.c shares. `probes_matter` says whether the answer rests on what they read.
+ */
+void diagnostic_add_probes(struct diagnostic *d, const struct verdict *v, const char *name, bool probes_matter);
+void diagnostic_add_asides(struct diagnostic *d, const struct verdict *v);
+
+/* outcome.c: on a terminal, a few lines replace the verdict's sections if nothing failed. A warning's first screen has
+ * the next step already. */
+bool outcome_is_short(const struct explanation *x);
+void outcome_print(const struct explanation *x, bool is_below_warning, const struct verdict_style *style, FILE *out);
+
 /* document.c: all sections. They do not repeat the source lines of `screen`, which may be NULL. */
 struct doc explanation_document(const struct explanation *x, const struct diagnostic *screen);
+void missing_sections(struct doc *d, const struct verdict *v); /* one for each node that was not recorded */
 /* Prints the sections. The caller has printed the first screen, if there is one. With `is_brief`, only the chain and
- * the proof follow a first screen. */
+ * the proof follow a first screen, and only warnings follow the outcome of a run in which nothing failed. */
 void explanation_print(const struct explanation *x, const struct diagnostic *screen, bool is_brief,
                        const struct verdict_style *style, FILE *out);
 

@@ -12,7 +12,7 @@
 #include "util/text.h"
 
 /* A node that was not recorded comes first, because all other sections lack it. */
-static void missing_sections(struct doc *d, const struct verdict *v)
+void missing_sections(struct doc *d, const struct verdict *v)
 {
     for (size_t i = 0; i < v->record.missing.count; i++) {
         if (!*v->record.missing.item[i].node || v->record.missing.item[i].reason == SPOOL_REASON_UNHANDLED)
@@ -78,12 +78,8 @@ static void other_failure_section(struct doc *d, const struct explanation *x, co
         missing_message_say(d, x, t->item);
 }
 
-static void note_sections(struct doc *d, const struct verdict *v)
+static void line_warnings_section(struct doc *d, const struct verdict *v)
 {
-    if (*v->excerpts.doubt) {
-        doc_section(d, SECTION_NOTE);
-        doc_line(d, "%s.", v->excerpts.doubt);
-    }
     const struct gaps *all = &v->record.gaps;
     if (verdict_gap(v, GAP_LINE_WARNING))
         doc_section(d, SECTION_NOTE);
@@ -91,6 +87,15 @@ static void note_sections(struct doc *d, const struct verdict *v)
         if (gap->kind == GAP_LINE_WARNING)
             doc_line(d, "warning: %s.", gap->text);
     }
+}
+
+static void note_sections(struct doc *d, const struct verdict *v)
+{
+    if (*v->excerpts.doubt) {
+        doc_section(d, SECTION_NOTE);
+        doc_line(d, "%s.", v->excerpts.doubt);
+    }
+    line_warnings_section(d, v);
     if (verdict_gap(v, GAP_ANSWER_CUT_SHORT)) {
         doc_section(d, SECTION_NOTE);
         doc_line(d, "%s.", verdict_gap(v, GAP_ANSWER_CUT_SHORT));
@@ -115,9 +120,7 @@ static void sections_add(struct doc *d, const struct explanation *x)
     if (!safety_is_aside(x)) {
         checked_section(d, v);
         states_checked_section(d, v);
-        gaps_section(d, v);
-        if (!x->is_short)
-            rules_lacking_say(d, v);
+        gaps_section(d, v, !x->is_short);
     }
     fingerprint_section(d, v);
     for (size_t i = 0; i < v->others; i++)
@@ -189,12 +192,45 @@ static struct doc brief_document(const struct explanation *x)
     if (verdict_is_about_rule(x->verdict))
         chain_section(&d, x);
     proof_sections(&d, x);
+    if (!outcome_is_short(x)) /* The first screen points to them. */
+        line_warnings_section(&d, x->verdict);
     return d;
+}
+
+/* Stalls, waits, clues and doubtful rules do not fail a run, but its user must see them. */
+static void warnings_print(const struct explanation *x, const struct verdict_style *style, FILE *out)
+{
+    struct doc all = explanation_document(x, NULL), d = {0};
+    for (size_t i = 0; i < all.rows; i = doc_section_end(&all, i)) {
+        switch (all.row[i].section) {
+        case SECTION_MISSING:
+        case SECTION_VERDICT:
+        case SECTION_FAULTS:
+        case SECTION_CHECKED:
+        case SECTION_NOT_SEEN:
+        case SECTION_SAME_BUG:
+        case SECTION_NOTE: break;
+        default: doc_copy(&d, &all, i, doc_section_end(&all, i));
+        }
+    }
+    fputs(d.rows ? "\n" : "", out);
+    doc_text(&d, style, out);
+    doc_fini(&d);
+    doc_fini(&all);
 }
 
 void explanation_print(const struct explanation *x, const struct diagnostic *screen, bool is_brief,
                        const struct verdict_style *style, FILE *out)
 {
+    const bool has_outcome = is_brief && outcome_is_short(x);
+    if (has_outcome)
+        outcome_print(x, screen != NULL, style, out);
+    if (has_outcome && !screen) {
+        warnings_print(x, style, out);
+        return;
+    }
+    fputs(has_outcome ? "\n" : "", out);
+
     /* The answer to --states may be that nothing differs, and why. */
     const bool asks_for_states = x->verdict->states && x->verdict->states->is_asked;
     const bool omits_sections = is_brief && screen && !asks_for_states;

@@ -1,7 +1,6 @@
 /* Fills the first screen: the cause and the failure that the conclusion chose, and what the user should type next. */
 #include <assert.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <string.h>
 
 #include "account/account.h"
@@ -24,25 +23,13 @@
 #include "verdict/verdict.h"
 #include "verdict/checked.h"
 
-__attribute__((format(printf, 3, 4))) static void command_add(struct diagnostic *d, const char *label,
-                                                              const char *format, ...)
-{
-    assert(d->commands < DIAGNOSTIC_COMMANDS);
-    struct diagnostic_command *command = &d->command[d->commands++];
-    text_copy(label, command->label, sizeof command->label);
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(command->text, sizeof command->text, format, arguments);
-    va_end(arguments);
-}
-
 static void replay_add(struct diagnostic *d, const struct verdict *v, const char *run)
 {
     char event[sizeof d->stop_event * 4];
     const char *stop = *d->stop_event ? d->stop_event : reproduce_event(v);
     if (*stop)
-        command_add(d, d->stop_label ? d->stop_label : "stop at the failure", "drd replay %s --until %s --gdb", run,
-                    text_shell_word(stop, event, sizeof event));
+        diagnostic_command(d, d->stop_label ? d->stop_label : "stop at the failure", "drd replay %s --until %s --gdb",
+                           run, text_shell_word(stop, event, sizeof event));
 }
 
 static bool has_state_lead(const struct verdict *v)
@@ -52,7 +39,7 @@ static bool has_state_lead(const struct verdict *v)
 
 static void comparison_add(struct diagnostic *d, const char *run)
 {
-    command_add(d, "compare the data", "drd explain --states %s", run);
+    diagnostic_command(d, "compare the data", "drd explain --states %s", run);
 }
 
 /* The one command that is most likely to find a cause. */
@@ -66,20 +53,20 @@ static void search_add(struct diagnostic *d, const struct explanation *x, const 
     const bool was_searched = a->diagnosis && a->diagnosis->is_complete;
     const bool needs_search = a->failed && !was_searched && !unseen_logs_need_state(d, v);
     if (v->promise && can_shrink && !v->promise->is_reduced)
-        command_add(d, "find the needed faults", "drd shrink %s", run);
+        diagnostic_command(d, "find the needed faults", "drd shrink %s", run);
     else if (v->promise)
-        command_add(d, "see the whole run", "drd report %s", run);
+        diagnostic_command(d, "see the whole run", "drd report %s", run);
     else if (violation && violation->finding->index)
-        command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, violation->finding->index);
+        diagnostic_command(d, "follow the entry", "drd blame %s %" PRIu64, run, violation->finding->index);
     else if (has_state_lead(v) && replays)
         comparison_add(d, run);
     else if (a->passing.is_before && *a->passing.text)
-        command_add(d, "compare with a pass", "drd diff %s %s",
-                    text_shell_word(a->passing.run, passing, sizeof passing), run);
+        diagnostic_command(d, "compare with a pass", "drd diff %s %s",
+                           text_shell_word(a->passing.run, passing, sizeof passing), run);
     else if (can_shrink && needs_search)
-        command_add(d, "search for the cause", "drd shrink %s", run);
+        diagnostic_command(d, "search for the cause", "drd shrink %s", run);
     else
-        command_add(d, "see the whole run", "drd report %s", run);
+        diagnostic_command(d, "see the whole run", "drd report %s", run);
 }
 
 /* The step of a broken rule comes before the crash that followed it. */
@@ -97,7 +84,7 @@ static void step_add(struct diagnostic *d, const char *run)
 
     char step[PATH_MAX], word[PATH_MAX];
     snprintf(step, sizeof step, "%s@%s", run, best->name);
-    command_add(d, "see the step", "drd show %s", text_shell_word(step, word, sizeof word));
+    diagnostic_command(d, "see the step", "drd show %s", text_shell_word(step, word, sizeof word));
     d->offers_step = true;
 }
 
@@ -116,11 +103,11 @@ static void commands_add(struct diagnostic *d, const struct explanation *x, bool
     text_shell_word(x->run, run, sizeof run);
     const struct lost_entry *lost = v->promise ? v->promise->entry : NULL;
     if (replays && first_answer_is_offered(d, v))
-        command_add(d, "ask why", "drd why %s", run);
+        diagnostic_command(d, "ask why", "drd why %s", run);
     else if (lost && lost->first)
-        command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, lost->entry.index);
+        diagnostic_command(d, "follow the entry", "drd blame %s %" PRIu64, run, lost->entry.index);
     if (replays && v->can_follow_failure && has_failure_below(v))
-        command_add(d, "ask why it failed", "drd why %s --failure", run);
+        diagnostic_command(d, "ask why it failed", "drd why %s --failure", run);
     if (d->evidence == CLAIM_POSSIBLE || !replays)
         search_add(d, x, run, replays);
     const struct diagnosis *found = v->account->diagnosis;
@@ -129,9 +116,9 @@ static void commands_add(struct diagnostic *d, const struct explanation *x, bool
         replay_add(d, v, run);
     const bool can_verify = replays && !x->lacks_command;
     if (d->evidence != CLAIM_POSSIBLE && can_verify && !d->is_warning)
-        command_add(d, "after your fix", "drd verify %s", run);
+        diagnostic_command(d, "after your fix", "drd verify %s", run);
     if (!d->commands)
-        command_add(d, "see the whole run", "drd report %s", run);
+        diagnostic_command(d, "see the whole run", "drd report %s", run);
     step_add(d, x->run);
 }
 
@@ -151,9 +138,8 @@ static void missing_describe(struct diagnostic *d, const struct verdict *v)
  * A finding is only as right as the probe file, and the user may not know that DRD has used this one. A full screen
  * keeps only its first note, so the note of a guess has the legend too.
  */
-static void probes_describe(struct diagnostic *d, const struct verdict *v, const char *name)
+void diagnostic_add_probes(struct diagnostic *d, const struct verdict *v, const char *name, bool probes_matter)
 {
-    const bool probes_matter = v->finding || v->cause.rule_break || checked_saw_no_log(v);
     if (probes_matter && verdict_is_guessed(v)) {
         char run[PATH_MAX];
         diagnostic_note(d, NOTE_DETAIL, "DRD guessed the fields of %s (see drd probe --guess %s)%s%s",
@@ -204,7 +190,7 @@ static bool seems_to_have_raft(const struct verdict *v)
 }
 
 /* Each defect of the run that is not the subject gets one line. */
-static void asides_describe(struct diagnostic *d, const struct verdict *v)
+void diagnostic_add_asides(struct diagnostic *d, const struct verdict *v)
 {
     const enum claim_kind cause = claims_cause_kind(&v->claims);
     const bool is_rule_alone = !v->finding || cause_is_only_possible(&v->cause, v->finding);
@@ -278,7 +264,7 @@ static void failure_describe(struct diagnostic *d, const struct explanation *x)
     if (found && *found->second.place)
         diagnostic_note(d, NOTE_HARM, "A second check is flaky too, at %s: %s", found->second.place,
                         found->second.message);
-    if (v->promise) /* Its faults are a cause of some kind. */
+    if (v->promise || diagnostic_is_at_crash(d, v)) /* Its faults, or its line, are a cause of some kind. */
         diagnostic_add_waits(d, x);
     else if (d->evidence == CLAIM_POSSIBLE && !verdict_violation(v) && !states_are_verdict(v))
         no_cause_describe(d, x);
@@ -314,7 +300,7 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
         diagnostic_note(d, NOTE_DETAIL, "%s", verdict_gap(v, GAP_ANSWER_CUT_SHORT));
     if (*v->excerpts.doubt)
         diagnostic_note(d, NOTE_DETAIL, "%s", v->excerpts.doubt);
-    probes_describe(d, v, x->run);
+    diagnostic_add_probes(d, v, x->run, v->finding || v->cause.rule_break || checked_saw_no_log(v));
     missing_describe(d, v);
     cause_describe(d, x, cause);
     if (!cause || !describer_of(cause->kind)->fills_screen)
@@ -324,7 +310,7 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
         operation_rows_add(d, v);
     diagnostic_add_unseen_logs(d, v);
     diagnostic_add_actions(d, v);
-    asides_describe(d, v);
+    diagnostic_add_asides(d, v);
     refusals_describe(d, v);
     char legend[DIAGNOSTIC_COLUMNS - sizeof "note:"];
     if (d->names_nodes && !d->facts && verdict_names_legend(v, legend, sizeof legend))

@@ -22,7 +22,7 @@ static void logs_describe(struct diagnostic *d, const struct verdict *v)
 {
     finding_logs(&d->logs, v, 1, 0);
     if (!logs_table_has_conflict(&d->logs))
-        d->logs.columns = 0;
+        d->logs = (struct logs_table){0};
 }
 
 static void recovery_describe(struct diagnostic *d, const struct verdict *v)

@@ -113,6 +113,11 @@ size_t fold_summary_width(void)
     return verdict_width() ? verdict_width() : FOLD_LOG_WIDTH;
 }
 
+size_t fold_table_width(void)
+{
+    return term_screen() ? (size_t)term_width() : fold_summary_width();
+}
+
 size_t fold_row(const char *text, size_t columns)
 {
     size_t length = 0;

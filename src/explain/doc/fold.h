@@ -17,6 +17,8 @@ size_t fold_row(const char *text, size_t columns);
 size_t verdict_width(void);
 /* The same for a summary, which people also read in a CI log. It is never 0. */
 size_t fold_summary_width(void);
+/* The same for a table, which even the narrowest terminal must not break. */
+size_t fold_table_width(void);
 /* Opens a stream that writes complete lines to `out`. A long line continues under its last cell, unless that is a drd
  * command. Closing the stream leaves `out` open. */
 FILE *fold_open(FILE *out, size_t width);

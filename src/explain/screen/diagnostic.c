@@ -140,6 +140,17 @@ struct diagnostic_fact *diagnostic_fact(struct diagnostic *d, enum diagnostic_fa
     return f;
 }
 
+void diagnostic_command(struct diagnostic *d, const char *label, const char *format, ...)
+{
+    assert(d->commands < DIAGNOSTIC_COMMANDS);
+    struct diagnostic_command *command = &d->command[d->commands++];
+    text_copy(label, command->label, sizeof command->label);
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(command->text, sizeof command->text, format, arguments);
+    va_end(arguments);
+}
+
 size_t diagnostic_fact_count(const struct diagnostic *d, enum diagnostic_fact_kind kind)
 {
     size_t count = 0;

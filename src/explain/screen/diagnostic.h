@@ -138,6 +138,7 @@ struct diagnostic {
     bool names_nodes;      /* It uses the short names of nodes. */
     bool has_inferred_end; /* of a log, in the table of nodes */
     bool is_tight;         /* Places are drawn without blank rows between them. */
+    bool are_logs_extra;   /* The screen has DIAGNOSTIC_ROWS without its table of logs. */
 };
 
 /* diagnostic_text.c and diagnostic_fit.c */
@@ -168,6 +169,8 @@ void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const
 struct diagnostic_fact *diagnostic_fact(struct diagnostic *d, enum diagnostic_fact_kind kind, enum diagnostic_need need,
                                         const char *name, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
+void diagnostic_command(struct diagnostic *d, const char *label, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 size_t diagnostic_fact_count(const struct diagnostic *d, enum diagnostic_fact_kind kind);
 
 #endif

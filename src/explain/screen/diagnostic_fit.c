@@ -63,6 +63,16 @@ static size_t rows_count(const struct diagnostic *d)
     return rows;
 }
 
+static bool fits(struct diagnostic *d)
+{
+    const size_t columns = d->logs.columns;
+    if (d->are_logs_extra)
+        d->logs.columns = 0;
+    const bool has_room = rows_count(d) <= DIAGNOSTIC_ROWS;
+    d->logs.columns = columns;
+    return has_room;
+}
+
 /* A line before an `if` is no part of the condition that guards the marked line, unless it is a guard itself. */
 static bool starts_before_condition(const struct diagnostic_place *p)
 {
@@ -75,25 +85,26 @@ static bool starts_before_condition(const struct diagnostic_place *p)
 /* The callers of the first place, and then the line before its condition, give way to the logs if those then fit. */
 static bool logs_make_room(struct diagnostic *d)
 {
-    if (!d->logs.columns || !d->places)
+    if (!d->logs.columns || d->are_logs_extra || !d->places)
         return false;
     struct diagnostic_place *p = d->place;
     const struct diagnostic_place whole = *p;
     if (p->only_names_callers)
         *p->label = '\0';
-    if (rows_count(d) > DIAGNOSTIC_ROWS && starts_before_condition(p))
+    if (!fits(d) && starts_before_condition(p))
         memmove(p->line, p->line + 1, --p->lines * sizeof *p->line);
-    if (rows_count(d) <= DIAGNOSTIC_ROWS)
+    if (fits(d))
         return true;
     *p = whole;
     return false;
 }
 
-static bool logs_drop(struct diagnostic *d)
+/* The logs are the evidence for a violation. So the screen grows by their rows, and loses nothing else for them. */
+static bool logs_exempt(struct diagnostic *d)
 {
-    const bool had_logs = d->logs.columns > 0;
-    d->logs.columns = 0;
-    return had_logs;
+    const bool were_counted = d->logs.columns && !d->are_logs_extra;
+    d->are_logs_extra = true;
+    return were_counted;
 }
 
 static bool tighten(struct diagnostic *d)
@@ -159,7 +170,7 @@ static bool facts_shorten(struct diagnostic *d)
 {
     if (!d->facts)
         return false;
-    return fact_drop(d, NEED_SPARE) || note_drop(d, NOTE_DETAIL, 1) || context_place_drop(d) || logs_drop(d) ||
+    return fact_drop(d, NEED_SPARE) || note_drop(d, NOTE_DETAIL, 1) || context_place_drop(d) || logs_exempt(d) ||
            note_drop(d, NOTE_RULE, 0) || (d->places > 1 && tighten(d)) || fact_drop(d, NEED_USEFUL) ||
            note_drop(d, NOTE_POSSIBLE, 2) || last_place_fold(d) || context_line_drop(d) ||
            fact_drop(d, NEED_IMPORTANT) || tighten(d) || note_drop(d, NOTE_DETAIL, 0) ||
@@ -169,7 +180,7 @@ static bool facts_shorten(struct diagnostic *d)
 
 static bool least_drop(struct diagnostic *d)
 {
-    return note_drop(d, NOTE_DETAIL, 1) || note_drop(d, NOTE_POSSIBLE, 2) || logs_make_room(d) || logs_drop(d) ||
+    return note_drop(d, NOTE_DETAIL, 1) || note_drop(d, NOTE_POSSIBLE, 2) || logs_make_room(d) || logs_exempt(d) ||
            tighten(d) || context_place_drop(d) || note_drop(d, NOTE_EVIDENCE, 3) || note_drop(d, NOTE_HELP, 1) ||
            note_drop(d, NOTE_ENDED, 1) || note_drop(d, NOTE_POSSIBLE, 1) || note_drop(d, NOTE_DETAIL, 0) ||
            note_drop(d, NOTE_HARM, 2) || note_drop(d, NOTE_EVIDENCE, 1) || last_place_drop(d, 3) ||
@@ -181,6 +192,6 @@ static bool least_drop(struct diagnostic *d)
 
 void diagnostic_fit(struct diagnostic *d)
 {
-    while (rows_count(d) > DIAGNOSTIC_ROWS && (facts_shorten(d) || least_drop(d)))
+    while (!fits(d) && (facts_shorten(d) || least_drop(d)))
         continue;
 }

@@ -12,6 +12,7 @@
 
 #define TEXT_ROWS 3       /* of a title, a label or a note; the sections have the whole text */
 #define TEXT_ROWS_TIGHT 2 /* of a label or a note */
+#define TEXT_ROWS_ALL DIAGNOSTIC_TEXT
 #define NAME_COLUMNS 40
 #define CELL_NAME_COLUMNS 24
 #define CONTINUED 2 /* columns before the later rows of a note without a prefix */
@@ -56,6 +57,13 @@ static void rows_print(const struct canvas *c, const char *text, size_t column, 
     free(visible);
 }
 
+/* Whether the title, or else the first note, is the sentence of a violation with a table of logs. That sentence is
+ * never cut, because it may end with the part in which two commands differ. */
+static bool tells_result(const struct diagnostic *d, bool is_title)
+{
+    return d->logs.rows && is_title == (d->evidence == CLAIM_POSSIBLE);
+}
+
 static size_t note_rows(const struct diagnostic *d)
 {
     return d->is_tight ? TEXT_ROWS_TIGHT : TEXT_ROWS;
@@ -70,7 +78,7 @@ static void title_print(const struct canvas *c)
     else
         text_copy(diagnostic_level(d), level, sizeof level);
     fprintf(c->out, "%s%s%s%s: ", d->is_warning ? c->style.warn : c->style.bad, level, c->style.plain, c->style.strong);
-    rows_print(c, d->title, strlen(level) + strlen(": "), "  ", TEXT_ROWS);
+    rows_print(c, d->title, strlen(level) + strlen(": "), "  ", tells_result(d, true) ? TEXT_ROWS_ALL : TEXT_ROWS);
     fprintf(c->out, "%s\n", c->style.plain);
 }
 
@@ -121,7 +129,10 @@ static void note_print(const struct canvas *c, const struct diagnostic_note *not
         fputs(margin, c->out);
     else if (column)
         fprintf(c->out, "%s%s:%s ", c->style.strong, prefix, c->style.plain);
-    rows_print(c, note->text, column, margin, note->kind == NOTE_ASIDE ? 1 : note_rows(c->d));
+    size_t rows = note->kind == NOTE_ASIDE ? 1 : note_rows(c->d);
+    if (note == c->d->note && tells_result(c->d, false))
+        rows = TEXT_ROWS_ALL;
+    rows_print(c, note->text, column, margin, rows);
     fputc('\n', c->out);
 }
 
@@ -130,9 +141,9 @@ static int number_width(uint64_t number)
     return snprintf(NULL, 0, "%" PRIu64, number);
 }
 
-static void logs_print(const struct canvas *c)
+static void logs_print(const struct canvas *c, size_t width)
 {
-    struct logs_pen pen = {c->style.width, c->out, c->style.bad, .plain = c->style.plain};
+    struct logs_pen pen = {width, c->out, c->style.bad, .plain = c->style.plain, .moment = c->d->logs.moment};
     logs_table_draw(&pen, &c->d->logs);
     logs_legend_draw(&pen);
 }
@@ -284,18 +295,20 @@ void diagnostic_print(const struct diagnostic *d, const struct verdict_style *st
     if (!c.style.width)
         c.style.width = DIAGNOSTIC_COLUMNS;
 
+    const size_t table_width = style->width ?: fold_table_width();
     title_print(&c);
     for (size_t i = 0; i < d->places; i++) {
         fputs(i && !d->is_tight ? "\n" : "", out);
         place_print(&c, &d->place[i]);
     }
     fputs(d->notes ? "\n" : "", out);
+    if (d->logs.columns && tells_result(d, true))
+        logs_print(&c, table_width);
     for (size_t i = 0; i < d->notes; i++) {
         const enum diagnostic_note_kind kind = d->note[i].kind;
         note_print(&c, &d->note[i], (kind == NOTE_EVIDENCE || kind == NOTE_PROOF) && i && d->note[i - 1].kind == kind);
-        const bool is_last_harm = kind == NOTE_HARM && (i + 1 == d->notes || d->note[i + 1].kind != kind);
-        if (is_last_harm && d->logs.columns)
-            logs_print(&c);
+        if (!i && d->logs.columns && tells_result(d, false))
+            logs_print(&c, table_width);
     }
     if (d->facts)
         facts_print(&c);

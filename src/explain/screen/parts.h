@@ -58,6 +58,10 @@ bool first_answer_is_offered(const struct diagnostic *d, const struct verdict *v
 
 /* unseen_logs.c */
 void diagnostic_add_unseen_logs(struct diagnostic *d, const struct verdict *v);
+void diagnostic_add_state_step(struct diagnostic *d, const struct verdict *v); /* only its advice, for a pass */
+/* Whether the screen shows the line at which a node crashed, and no cause. The user starts there, and not at the logs.
+ */
+bool diagnostic_is_at_crash(const struct diagnostic *d, const struct verdict *v);
 /* Whether the next step is to print the nodes' state, in place of a search. */
 bool unseen_logs_need_state(const struct diagnostic *d, const struct verdict *v);
 

@@ -10,9 +10,16 @@ static bool would_watching_help(const struct verdict *v)
     return checked_saw_no_log(v) && checked_may_be_own_raft(v) && checked_may_be_watched(v);
 }
 
+bool diagnostic_is_at_crash(const struct diagnostic *d, const struct verdict *v)
+{
+    const bool has_line = v->claims.failure == CLAIM_CRASH && d->places && d->evidence == CLAIM_POSSIBLE;
+    return has_line && !v->finding && !verdict_problem(v);
+}
+
 bool unseen_logs_need_state(const struct diagnostic *d, const struct verdict *v)
 {
-    return d->evidence == CLAIM_POSSIBLE && checked_saw_no_log(v) && checked_may_be_own_raft(v);
+    const bool lacks_cause = d->evidence == CLAIM_POSSIBLE && !diagnostic_is_at_crash(d, v);
+    return lacks_cause && checked_saw_no_log(v) && checked_may_be_own_raft(v);
 }
 
 /* The step that supplies what the project's own source of facts lacks. */
@@ -43,9 +50,16 @@ static void step_add(struct diagnostic *d, const struct verdict *v, unsigned unr
         diagnostic_note(d, NOTE_NEXT, "%s", own_source_step(v));
 }
 
+void diagnostic_add_state_step(struct diagnostic *d, const struct verdict *v)
+{
+    const bool has_advice = verdict_gap(v, GAP_DEBUG_INFORMATION) || verdict_gap(v, GAP_CAPTURED_LINES);
+    if (!has_advice) /* The caller lists all gaps. */
+        step_add(d, v, v->model->nodes && checked_has_own_source(v) ? checked_parts_unread(v) : 0);
+}
+
 void diagnostic_add_unseen_logs(struct diagnostic *d, const struct verdict *v)
 {
-    if (d->is_warning)
+    if (d->is_warning || diagnostic_is_at_crash(d, v))
         return;
 
     const bool lacks_cause = d->evidence == CLAIM_POSSIBLE;

@@ -123,20 +123,40 @@ static bool is_listed(const struct gap *gap)
     return gap->kind != GAP_NO_RAFT && gap->kind < GAP_LINE_WARNING;
 }
 
-void gaps_section(struct doc *d, const struct verdict *v)
+/* The facts whose absence a gap reports. */
+static unsigned gap_facts(const struct verdict *v, enum gap_kind kind)
 {
+    switch (kind) {
+    case GAP_PARTS: return checked_parts_unread(v) & PARTS_COMPARED;
+    case GAP_COMMANDS: return SIGHT_COMMANDS;
+    case GAP_STATES: return SIGHT_APPLIES | SIGHT_STATES;
+    case GAP_CLIENTS: return SIGHT_CLIENTS;
+    case GAP_DISK: return SIGHT_DISK;
+    default: return 0;
+    }
+}
+
+void gaps_section(struct doc *d, const struct verdict *v, bool names_rules)
+{
+    struct lacking_rules rules = {0};
+    if (names_rules)
+        rules_lacking_read(&rules, v);
+
     const struct gaps *all = &v->record.gaps;
     size_t of_kind = 0, hidden = 0;
     doc_section(d, SECTION_NOT_SEEN);
     for (const struct gap *gap = all->item; gap < all->item + all->count; gap++) {
         of_kind = gap > all->item && gap[-1].kind == gap->kind ? of_kind + 1 : 1;
-        if (is_listed(gap) && of_kind > GAPS_SHOWN)
+        if (is_listed(gap) && of_kind > GAPS_SHOWN) {
             hidden++;
-        else if (is_listed(gap))
+        } else if (is_listed(gap)) {
             doc_line(d, "%s", gap->text);
+            rules_lacking_append(d, &rules, gap_facts(v, gap->kind), "; no check of ");
+        }
     }
     if (hidden)
         doc_line(d, "and %zu more (drd explain --json)", hidden);
+    rules_lacking_say(d, &rules);
 }
 
 __attribute__((format(printf, 3, 4))) static void sentence_print(FILE *out, size_t width, const char *format, ...)

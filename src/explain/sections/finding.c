@@ -79,7 +79,7 @@ static void leaders_section(struct doc *d, const struct verdict *v)
 
 /* ---- the logs side by side ---- */
 
-/* A node that commits one of the entries after the violation has its log of that later time in the grid. */
+/* Such a node was running, whatever the clock says about the time of the violation. */
 static bool is_later_witness(const struct raft_finding *f, size_t node)
 {
     for (const struct raft_side *side = f->side; side < f->side + f->sides; side++) {
@@ -98,6 +98,20 @@ static bool was_stopped(const struct verdict *v, size_t node)
     return !stall_node_process(v->model, (int)node, store_processes_begin(v->process, v->processes) + v->violated);
 }
 
+/* The grid was taken at the event that completed the violation. */
+static void moment_name(struct logs_table *t, const struct verdict *v)
+{
+    const struct raft_finding *f = v->finding;
+    for (const struct raft_side *side = f->side; side < f->side + f->sides && !v->autopsy; side++) {
+        for (const struct raft_witness *w = side->witness; w < side->witness + side->witnesses; w++) {
+            if (w->order != f->order)
+                continue;
+            verdict_short_event(v, w, t->moment, sizeof t->moment);
+            verdict_step_name(v, w, t->moment, sizeof t->moment);
+        }
+    }
+}
+
 void finding_logs(struct logs_table *t, const struct verdict *v, size_t before, size_t after)
 {
     const struct raft_finding *f = v->finding;
@@ -108,14 +122,18 @@ void finding_logs(struct logs_table *t, const struct verdict *v, size_t before, 
     const size_t marked = f->index - f->grid_first, skipped = marked - MIN(marked, before);
     t->first = f->grid_first + skipped;
     t->rows = MIN(marked + 1 + after, RAFT_GRID_ROWS) - skipped;
+    moment_name(t, v);
     size_t *order = logs_node_order(v->model);
     for (const size_t *node = order; node < order + v->model->nodes; node++) {
         const bool is_member = v->model->node[*node].cluster == f->cluster && verdict_member(v, *node);
         if (!is_member || *node >= f->grid_columns)
             continue;
-        struct logs_column log = {.is_stopped = was_stopped(v, *node)};
+        const struct raft_cell *cell = &f->grid[*node * RAFT_GRID_ROWS];
+        struct logs_column log = {.is_stopped = was_stopped(v, *node), .is_earlier = cell[marked].is_earlier};
+        if (cell[marked].is_later)
+            *t->moment = '\0';
         for (size_t row = 0; row < t->rows; row++)
-            log.cell[row] = logs_cell_of(&f->grid[*node * RAFT_GRID_ROWS + skipped + row]);
+            log.cell[row] = logs_cell_of(&cell[skipped + row]);
         logs_table_add(t, verdict_short_name(v, v->model->node[*node].name), &log);
     }
     free(order);
@@ -133,7 +151,7 @@ static void logs_section(struct doc *d, const struct verdict *v)
     if (!t.columns)
         return;
 
-    struct logs_pen pen = {DOC_ROW, .put = logs_line_put, .context = d};
+    struct logs_pen pen = {DOC_ROW, .put = logs_line_put, .context = d, .moment = t.moment};
     doc_section(d, SECTION_LOGS);
     logs_table_draw(&pen, &t);
     logs_legend_draw(&pen);

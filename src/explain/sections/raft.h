@@ -25,14 +25,21 @@ void proof_sections(struct doc *d, const struct explanation *x);
 
 /* checked.c */
 void checked_section(struct doc *d, const struct verdict *v);
-void gaps_section(struct doc *d, const struct verdict *v);
-/* record.c: adds the rules that lacked a fact to the section before; and writes the member "record". */
-void rules_lacking_say(struct doc *d, const struct verdict *v);
-void record_json(const struct verdict *v, struct json_writer *j);
-void verdict_checked_json(const struct verdict *v, struct json_writer *j); /* the keys "checked" and "clusters" */
+void gaps_section(struct doc *d, const struct verdict *v, bool names_rules); /* those that lacked a fact */
+void verdict_checked_json(const struct verdict *v, struct json_writer *j);   /* the keys "checked" and "clusters" */
 /* What the runs of a gate did not check, so that their pass promises no more than that. */
 void unseen_print(const struct raft_seen *seen, size_t width, FILE *out);
 /* If there was a guess, says so, and how to keep, correct or ignore it. */
 void verdict_guess_print(const struct raft_seen *seen, size_t width, FILE *out);
+
+/* record.c. A rule leaves the set when it is named. */
+struct lacking_rules {
+    unsigned lacks[RAFT_CLASS_COUNT]; /* enum raft_sight */
+};
+void rules_lacking_read(struct lacking_rules *all, const struct verdict *v);
+/* Appends `joint` and the rules that lack nothing but these facts, if there are any. */
+void rules_lacking_append(struct doc *d, struct lacking_rules *all, unsigned facts, const char *joint);
+void rules_lacking_say(struct doc *d, struct lacking_rules *all); /* a line for each set of missing facts */
+void record_json(const struct verdict *v, struct json_writer *j); /* the member "record" */
 
 #endif

@@ -17,24 +17,48 @@ static const char *const likeness_ids[LIKENESS_KINDS] = {
 /* The classes of stalls name a failure, and are no rules that a passing run could break. */
 #define RULES_END RAFT_L01
 
-/* One line for each set of missing facts. */
-void rules_lacking_say(struct doc *d, const struct verdict *v)
+/* Only applied entries have digests of the state, so those two are one lack. */
+static unsigned rule_lacks(enum raft_class rule, unsigned seen)
+{
+    const unsigned lacks = raft_class_lacks(rule, seen);
+    return lacks & SIGHT_APPLIES ? lacks & ~(unsigned)SIGHT_STATES : lacks;
+}
+
+void rules_lacking_read(struct lacking_rules *all, const struct verdict *v)
 {
     const unsigned seen = checked_reach(v).sight;
     const bool has_facts = v->model->nodes && v->record.evidence.nodes; /* Otherwise a gap gives the reason. */
-    bool is_listed[RULES_END] = {0};
-    for (enum raft_class first = RAFT_T01; has_facts && first < RULES_END; first++) {
-        char words[SIGHT_WORDS];
-        const unsigned lacks = raft_class_lacks(first, seen);
-        if (!lacks || is_listed[first])
+    *all = (struct lacking_rules){0};
+    for (enum raft_class rule = RAFT_T01; has_facts && rule < RULES_END; rule++)
+        all->lacks[rule] = rule_lacks(rule, seen);
+}
+
+void rules_lacking_append(struct doc *d, struct lacking_rules *all, unsigned facts, const char *joint)
+{
+    for (enum raft_class rule = RAFT_T01; rule < RULES_END; rule++) {
+        if (!all->lacks[rule] || all->lacks[rule] & ~facts)
             continue;
-        doc_line(d, "no %s, so no check of %s", sight_words(lacks, "or", words), raft_classes[first].id);
-        for (enum raft_class rule = first + 1; rule < RULES_END; rule++) {
-            if (raft_class_lacks(rule, seen) != lacks)
-                continue;
-            is_listed[rule] = true;
-            doc_append(d, ", %s", raft_classes[rule].id);
+        doc_append(d, "%s%s", joint, raft_classes[rule].id);
+        all->lacks[rule] = 0;
+        joint = ", ";
+    }
+}
+
+/* A larger set of facts comes after its parts, so each line names the rules that lack exactly its facts. */
+void rules_lacking_say(struct doc *d, struct lacking_rules *all)
+{
+    for (;;) {
+        unsigned least = 0;
+        for (enum raft_class rule = RAFT_T01; rule < RULES_END; rule++) {
+            if (all->lacks[rule] && (!least || all->lacks[rule] < least))
+                least = all->lacks[rule];
         }
+        if (!least)
+            return;
+
+        char words[SIGHT_WORDS];
+        doc_line(d, "no %s", sight_words(least, "or", words));
+        rules_lacking_append(d, all, least, ", so no check of ");
     }
 }
 

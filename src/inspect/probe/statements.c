@@ -15,6 +15,7 @@
 #include "protocol/probed.h"
 #include "protocol/sources.h"
 #include "util/alloc.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 #include "values/rust_value.h"
 
@@ -342,6 +343,18 @@ static bool is_decoded_json(struct action *a, const struct expr *x)
     return value_deref(a->hit->reader, v, &v) && v.type && text_is(v.type->name, "map[string]interface {}");
 }
 
+/* The name of a secret may be in the part of a command that an entry does not keep. A long command is not searched. */
+static bool may_hold_secret(const char *text, size_t length)
+{
+    char hidden[1024];
+    if (length >= sizeof hidden)
+        return true;
+    memcpy(hidden, text, length);
+    hidden[length] = '\0';
+    secret_text_hide(hidden, length);
+    return memcmp(hidden, text, length) != 0;
+}
+
 bool action_content_read(struct action *a, const struct expr *x, bool is_membership, struct raft_entry *e)
 {
     const char *text;
@@ -357,6 +370,8 @@ bool action_content_read(struct action *a, const struct expr *x, bool is_members
     }
     const char type = length ? 'c' : 'n';
     entry_content(e, is_membership ? 'm' : type, text, length);
+    if (*e->end && may_hold_secret(text, length))
+        *e->end = '\0';
     const char *sought = a->nodes->run->sought;
     if (sought && length && !strstr(e->text, sought) && memmem(text, length, sought, strlen(sought)))
         snprintf(e->text, sizeof e->text, "...%s", sought);

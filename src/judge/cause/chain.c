@@ -5,6 +5,7 @@
 
 #include "cause/cause.h"
 #include "protocol/fact_words.h"
+#include "raft/lookalike.h"
 #include "verdict/data_words.h"
 
 /* What must stay when there are too many steps. */
@@ -121,11 +122,6 @@ static void draft_cut(struct draft *d)
         }
         memmove(&d->row[least], &d->row[least + 1], (--d->rows - least) * sizeof d->row[0]);
     }
-}
-
-static void variant_words(const struct raft_variant *v, char *out, size_t size)
-{
-    entry_words(v->type, v->text, v->digest, out, size);
 }
 
 /* --- from outside --- */
@@ -434,10 +430,10 @@ static bool led(const struct draft *d, size_t cluster, const struct raft_witness
 /* How an entry came into the world, and how it was taken out of a log. */
 static void draft_variant(struct draft *d, size_t cluster, const struct raft_variant *v)
 {
-    char entry[48], other[48] = "";
-    variant_words(v, entry, sizeof entry);
+    char entry[LOOKALIKE_WORDS], other[LOOKALIKE_WORDS] = "";
+    lookalike_words(v, entry, sizeof entry);
     if (v->replaced_by)
-        variant_words(v->replaced_by, other, sizeof other);
+        lookalike_words(v->replaced_by, other, sizeof other);
     draft_election(d, cluster, v->term, &v->shown);
     draft_add(d, RANK_ENTRY, &v->shown,
               led(d, cluster, &v->shown, v->term) ? "appends {} at index {} (term {})" : "has {} at index {} (term {})",
@@ -514,12 +510,12 @@ static void draft_violation(struct draft *d, const struct raft_finding *f)
 {
     for (size_t i = 0; i < f->sides; i++) {
         const struct raft_side *side = &f->side[i];
-        char entry[48];
+        char entry[LOOKALIKE_WORDS];
         if (!side->variant || !side->witnesses) {
             draft_side(d, f, i);
             continue;
         }
-        variant_words(side->variant, entry, sizeof entry);
+        lookalike_words(side->variant, entry, sizeof entry);
         bool applied = side->witness[0].how == RAFT_HOW_APPLIED;
         draft_variant(d, f->cluster, side->variant);
         if (f->property == RAFT_STATE_DETERMINISM) {

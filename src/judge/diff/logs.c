@@ -24,8 +24,13 @@ bool diff_entries_are_equal(const struct diff_run *a_run, const struct diff_even
         return a == b;
     if (a->type == 'm' || b->type == 'm') /* '?' is also a membership change whose result is not known */
         return a->term == b->term && (a->type == b->type || a->type == '?' || b->type == '?');
-    return a->term == b->term &&
-           (a->content == b->content || text_is(diff_run_text(a_run, a), diff_run_text(b_run, b)));
+    if (a->term != b->term || a->content == b->content)
+        return a->term == b->term;
+
+    /* Two runs give one command different ids. Within a run, the part that a text has lost counts too. */
+    const char *text = diff_run_text(a_run, a);
+    const bool differs_beyond_text = a_run == b_run && a->content && b->content && text_ends(text, "...");
+    return text_is(text, diff_run_text(b_run, b)) && !differs_beyond_text;
 }
 
 static bool row_differs(const struct diff_column *column, size_t columns, uint64_t index)
@@ -48,7 +53,7 @@ static struct logs_cell cell_make(const struct diff_column *c, uint64_t index)
     if (!event)
         return (struct logs_cell){.signs = n->base >= index ? LOGS_COMPACTED : 0};
 
-    struct logs_cell out = {event->term, .type = (char)event->type};
+    struct logs_cell out = {event->term, .type = (char)event->type, .digest = event->content};
     text_copy(diff_run_text(c->run, event), out.text, sizeof out.text);
     if (n->applied >= index || n->commit >= index)
         out.signs = n->applied >= index ? LOGS_APPLIED : LOGS_COMMITTED;
@@ -58,16 +63,20 @@ static struct logs_cell cell_make(const struct diff_column *c, uint64_t index)
 }
 
 /* Two runs often have different commands in one term. That is marked only if just two logs are compared. */
-static bool is_contested(const struct diff_column *column, size_t columns, size_t at, uint64_t index)
+static unsigned contest_signs(const struct diff_column *column, size_t columns, size_t at, uint64_t index)
 {
+    unsigned signs = 0;
     const struct diff_event *own = cell(&column[at], index);
     for (const struct diff_column *c = column; own && own->text && c < column + columns; c++) {
         const struct diff_event *other = columns == 2 || c->side == column[at].side ? cell(c, index) : NULL;
         const bool has_same_term = other && other->text && other->term == own->term;
-        if (has_same_term && !diff_entries_are_equal(column[at].run, own, c->run, other))
-            return true;
+        if (!has_same_term || diff_entries_are_equal(column[at].run, own, c->run, other))
+            continue;
+        signs |= LOGS_CONTESTED;
+        if (text_is(diff_run_text(column[at].run, own), diff_run_text(c->run, other)))
+            signs |= LOGS_DIGEST;
     }
-    return false;
+    return signs;
 }
 
 static void row_draw(struct logs_pen *pen, const struct diff_column *column, uint64_t index, bool differs)
@@ -75,8 +84,7 @@ static void row_draw(struct logs_pen *pen, const struct diff_column *column, uin
     struct logs_cell row[LOGS_COLUMNS];
     for (size_t i = 0; i < pen->columns; i++) {
         row[i] = cell_make(&column[i], index);
-        if (is_contested(column, pen->columns, i, index))
-            row[i].signs |= LOGS_CONTESTED;
+        row[i].signs |= contest_signs(column, pen->columns, i, index);
     }
     logs_row_draw(pen, index, differs, row);
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "raft/lookalike.h"
 #include "util/alloc.h"
 
 /* Different entries at one index that are told apart. More are an attack or a damaged file. */
@@ -59,8 +60,10 @@ bool raft_variant_shows(const struct raft_variant *v, uint64_t digest, const cha
            (v->second_digest == digest && protocol_same(v->second_protocol, protocol));
 }
 
-static void entry_describe(struct raft_variant *v, const struct raft_entry *e, const char *protocol)
+static void entry_describe(struct step *s, struct raft_variant *v, const struct raft_entry *e)
 {
+    const char *protocol = s->fact->protocol;
+    const bool is_news = e->digest ? !raft_variant_shows(v, e->digest, protocol) : !v->text[0];
     if (!v->digest && e->digest) {
         v->digest = e->digest;
         v->protocol = protocol;
@@ -68,11 +71,15 @@ static void entry_describe(struct raft_variant *v, const struct raft_entry *e, c
         v->second_digest = e->digest;
         v->second_protocol = protocol;
     }
-    if (!v->text[0] && e->text[0])
+    if (!v->text[0] && e->text[0]) {
         memcpy(v->text, e->text, sizeof v->text);
+        memcpy(v->end, e->end, sizeof v->end - 1);
+    }
     v->text[sizeof v->text - 1] = 0;
     if ((!v->type || v->type == '?') && e->type)
         v->type = e->type;
+    if (is_news)
+        lookalikes_mark(raft_cluster_entries(s->cluster, v->index));
 }
 
 static bool is_pending(const struct raft_node *n, const struct raft_variant *v)
@@ -135,7 +142,7 @@ struct raft_variant *entry_find(struct step *s, uint64_t index, const struct raf
     size_t count = 0;
     const struct raft_slot *own = raft_node_slot(s->node, index);
     if (own && entry_fits(s, own->variant, entry)) {
-        entry_describe(own->variant, entry, s->fact->protocol); /* what the node holds there, told once more */
+        entry_describe(s, own->variant, entry); /* what the node holds there, told once more */
         return own->variant;
     }
     while (*place && !entry_fits(s, *place, entry)) {
@@ -151,7 +158,7 @@ struct raft_variant *entry_find(struct step *s, uint64_t index, const struct raf
         s->cluster->live++;
         twins_mark(s->cluster, *place);
     }
-    entry_describe(*place, entry, s->fact->protocol);
+    entry_describe(s, *place, entry);
     return *place;
 }
 

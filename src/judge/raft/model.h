@@ -36,7 +36,8 @@ struct raft_variant {
     bool is_withdrawn;      /* a sole voter restarted before it synced or sent the entry, and no log has shown it since */
     bool has_twin; /* Another entry has the same index and term. */
     bool revived;           /* it was settled, and came up again: words and some of the events are lost */
-    char type, text[48];
+    char type, text[48], end[23];
+    bool shows_end, shows_digest; /* Its text does not tell it from another entry at its index: raft/lookalike.h. */
     struct raft_witness shown;     /* first log seen to hold it */
     struct raft_witness committed; /* first node seen to have committed it */
     uint64_t committed_term;       /* a term in which it was committed already; UINT64_MAX: unknown */

@@ -153,16 +153,18 @@ static void grid_take(struct raft_model *m, struct raft_finding *f)
         grid_column(m, f, i);
 }
 
-/* What the nodes that commit later hold is looked at then. */
-static void grid_refresh(struct raft_model *m, struct raft_finding *f, const struct raft_witness *w)
-{
-    if (w->node < f->grid_columns)
-        grid_column(m, f, w->node);
-}
-
 static struct raft_cell *grid_cell(const struct raft_finding *f, size_t node)
 {
     return &f->grid[node * RAFT_GRID_ROWS + f->index - f->grid_first];
+}
+
+/* What the nodes that commit later hold is looked at then. */
+static void grid_refresh(struct raft_model *m, struct raft_finding *f, const struct raft_witness *w)
+{
+    if (w->node >= f->grid_columns)
+        return;
+    grid_column(m, f, w->node);
+    grid_cell(f, w->node)->is_later = w->order > f->order;
 }
 
 /* No other entry was committed at its index. So a node that committed a later index held this entry. */
@@ -182,12 +184,14 @@ static bool is_undisputed(struct raft_model *m, const struct raft_finding *f, co
 static void grid_restore(struct raft_model *m, struct raft_finding *f, const struct raft_variant *lost)
 {
     const size_t node = lost->committed.node;
-    for (size_t i = 0; i < f->grid_columns; i++) {
-        if (grid_cell(f, i)->variant == lost)
-            return;
-    }
     if (node >= f->grid_columns)
         return;
+    /* An uncommitted copy does not show the conflict. It must suffice if that node's column shows the other commit. */
+    for (size_t i = 0; i < f->grid_columns; i++) {
+        if (grid_cell(f, i)->variant == lost && (grid_cell(f, i)->committed || grid_cell(f, node)->committed))
+            return;
+    }
+    const bool is_earlier = grid_cell(f, node)->variant != lost;
 
     struct raft_cell *column = &f->grid[node * RAFT_GRID_ROWS];
     for (size_t row = 0; row < RAFT_GRID_ROWS; row++) {
@@ -200,7 +204,7 @@ static void grid_restore(struct raft_model *m, struct raft_finding *f, const str
             memcpy(column, &other->grid[node * RAFT_GRID_ROWS], RAFT_GRID_ROWS * sizeof *column);
     }
     *grid_cell(f, node) = (struct raft_cell){lost, true, .applied = lost->committed.how == RAFT_HOW_APPLIED,
-                                             .is_inferred = lost->committed.inferred};
+                                             .is_inferred = lost->committed.inferred, .is_earlier = is_earlier};
 }
 
 /* ---- State Machine Safety ---- */

@@ -49,6 +49,8 @@ struct raft_cell {
     const struct raft_variant *variant; /* NULL: nothing, or not known */
     bool committed, applied, compacted;
     bool is_inferred;
+    bool is_earlier; /* The node had lost this entry by then, and its column shows an earlier log. */
+    bool is_later;   /* The node committed this entry afterwards, and its column shows the log of that time. */
 };
 struct raft_cell raft_node_cell(struct raft_node *n, uint64_t index); /* what it holds now */
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "raft/lookalike.h"
 #include "util/alloc.h"
-#include "util/text.h"
 
 struct logs_cell logs_cell_of(const struct raft_cell *cell)
 {
@@ -13,12 +13,14 @@ struct logs_cell logs_cell_of(const struct raft_cell *cell)
     if (!v)
         return (struct logs_cell){.signs = cell->compacted ? LOGS_COMPACTED : 0};
 
-    struct logs_cell out = {v->term, v->digest, .type = v->type};
-    text_copy(v->text, out.text, sizeof out.text);
+    struct logs_cell out = {v->term, v->digest, .type = v->type, .digest = v->digest};
+    lookalike_text(v, out.text);
     if (cell->applied || cell->committed)
         out.signs = cell->applied ? LOGS_APPLIED : LOGS_COMMITTED;
     if (cell->is_inferred)
         out.signs |= LOGS_INFERRED;
+    if (v->shows_digest)
+        out.signs |= LOGS_DIGEST;
     return out;
 }
 
@@ -43,7 +45,7 @@ static bool columns_are_equal(const struct logs_column *a, const struct logs_col
         if (!has_same_signs || x->term != y->term || x->identity != y->identity)
             return false;
     }
-    return a->run == b->run && a->is_stopped == b->is_stopped;
+    return a->run == b->run && a->is_stopped == b->is_stopped && a->is_earlier == b->is_earlier;
 }
 
 static void contested_mark(struct logs_column *a, struct logs_column *b, size_t rows)
@@ -79,17 +81,24 @@ void logs_table_add(struct logs_table *t, const char *name, const struct logs_co
     logs_column_add_name(column, name);
 }
 
-bool logs_table_has_conflict(const struct logs_table *t)
+static bool row_has_conflict(const struct logs_table *t, size_t row)
 {
-    const uint64_t row = t->marked - t->first;
     uint64_t term = 0;
-    for (size_t i = 0; row < t->rows && i < t->columns; i++) {
+    for (size_t i = 0; i < t->columns; i++) {
         const struct logs_cell *cell = &t->column[i].cell[row];
         term = term ?: cell->term;
         if (cell->term && (cell->term != term || cell->signs & LOGS_CONTESTED))
             return true;
     }
     return false;
+}
+
+bool logs_table_has_conflict(const struct logs_table *t)
+{
+    bool has_conflict = false;
+    for (size_t row = 0; row < t->rows && t->first + row <= t->marked; row++)
+        has_conflict |= row_has_conflict(t, row);
+    return has_conflict;
 }
 
 static int by_name(const void *left, const void *right, void *names)

@@ -25,6 +25,7 @@ enum logs_sign {
     LOGS_CONTESTED = 8,  /* Another cell has the same term, and a different command. */
     LOGS_COMPACTED = 16, /* The cell has no entry, since a snapshot covers it. */
     LOGS_ABSENT = 32,
+    LOGS_DIGEST = 64, /* Only the digest tells the command from that of another cell. */
 };
 
 struct logs_cell {
@@ -32,11 +33,13 @@ struct logs_cell {
     uint64_t identity; /* tells apart the entries of one index and term in one run; 0: unknown */
     char type, text[48];
     unsigned signs;
+    uint64_t digest; /* for LOGS_DIGEST */
 };
 
 struct logs_column {
     char run; /* 'A' or 'B'; 0 if the table has one run */
     bool is_stopped;
+    bool is_earlier;                /* than the other columns */
     char names[2 * RAFT_NODE_NAME]; /* of as many nodes as fit */
     size_t nodes;
     char step[STEP_NAME_SIZE]; /* that appended the entry at the marked index; may be "" */
@@ -46,7 +49,8 @@ struct logs_column {
 struct logs_table {
     uint64_t first, marked; /* indexes; no row is marked if that is 0 */
     size_t rows, columns;
-    size_t omitted; /* nodes */
+    size_t omitted;              /* nodes */
+    char moment[STEP_NAME_SIZE]; /* the event at which the logs were so; "" if the columns have several */
     struct logs_column column[LOGS_COLUMNS];
 };
 
@@ -56,7 +60,7 @@ struct logs_cell logs_cell_of(const struct raft_cell *cell);
 void logs_column_add_name(struct logs_column *column, const char *name);
 /* Adds a node to the column that equals `log`, or to a new column. Ignores the names in `log`. */
 void logs_table_add(struct logs_table *t, const char *name, const struct logs_column *log);
-/* Whether two columns have different entries at the marked index. */
+/* Whether two columns have different entries up to the marked index. */
 bool logs_table_has_conflict(const struct logs_table *t);
 /* Returns the model's nodes in the order of their names. To be freed. */
 size_t *logs_node_order(const struct raft_model *model);
@@ -73,10 +77,12 @@ struct logs_pen {
     void (*put)(void *context, enum logs_line kind, const char *line);
     void *context;
     const char *heading; /* replaces "index"; may be NULL */
+    const char *moment;  /* of the table; the legend names it if its line has room; may be NULL */
 
     size_t index_width, column_width[LOGS_COLUMNS], columns;
-    size_t omitted; /* nodes */
-    unsigned signs; /* that were drawn */
+    size_t first, end; /* the columns that are being drawn */
+    size_t omitted;    /* nodes */
+    unsigned signs;    /* that were drawn */
 };
 
 void logs_table_draw(struct logs_pen *pen, const struct logs_table *t);

@@ -1,5 +1,5 @@
 /* Draws a table of logs. If it is too wide, commands and lists of nodes are shortened. Terms, signs and the names of
- * steps are never shortened, so a table with very many columns may exceed its width. */
+ * steps are never shortened. If the columns still do not fit, the later ones continue below. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -12,37 +12,127 @@
 
 #define GAP 2
 #define INDEX_WIDTH 8
-#define CELL_WIDTH_MOST 34 /* Two such columns fill a line. */
-#define NAME_LEAST 10      /* "...1:45177" still has its port. */
+#define CELL_WIDTH_MOST 34  /* Two such columns fill a line. */
+#define CELL_WIDTH_SPLIT 22 /* if the columns continue below: three of them fill a line */
+#define NAME_LEAST 10       /* "...1:45177" still has its port. */
 #define MORE "..."
-#define STOPPED " (stopped)"
+#define DIFFERENCE_SHOWN 6 /* characters from the first one that differs, if they fit */
+#define CONTESTED_LEAST 8  /* "...a... */
+#define COMMAND_SIZE (4 * sizeof(((struct logs_cell *)0)->text) + 8)
+
+/* A cell is shortened with regard to the other cells of its row. */
+struct row {
+    struct logs_cell cell[LOGS_COLUMNS];
+    size_t columns;
+};
 
 /* ---- cells; each text is to be freed ---- */
 
-static char *command_text(const struct logs_cell *cell, size_t width)
+/* The position at which a command differs from the most similar other command of its row; 0 if there is none. */
+static size_t difference_find(const struct logs_cell *cell, const struct row *row)
 {
-    char text[4 * sizeof cell->text + 8] = "";
-    if (cell->type == 'n' || cell->type == 'm')
-        text_copy(cell->type == 'n' ? "no-op" : "members", text, sizeof text);
-    else if (*cell->text)
-        text_quote(cell->text, strlen(cell->text), text, sizeof text);
-    const bool has_room = width > strlen(MORE) || text_columns(text) <= width;
-    return text_visible(text, has_room ? strlen(text) : 0, width);
+    size_t latest = 0;
+    for (const struct logs_cell *other = row->cell; other < row->cell + row->columns; other++) {
+        size_t at = 0;
+        while (cell->text[at] && cell->text[at] == other->text[at])
+            at++;
+        if (cell->text[at] != other->text[at])
+            latest = MAX(latest, at);
+    }
+    return latest;
 }
 
-static char *cell_text(const struct logs_cell *cell, size_t width)
+/* Quotes a command from the position `from` on. */
+static char *quoted_from(const char *command, size_t from)
 {
+    char quoted[COMMAND_SIZE];
+    text_quote(command + from, strlen(command + from), quoted, sizeof quoted);
+    return xasprintf("\"%s%s", from ? MORE : "", quoted + 1);
+}
+
+/* The columns that the command needs from `from` on, if it is cut after the position `last`. */
+static size_t columns_needed(const char *command, size_t from, size_t last)
+{
+    char *kept = xstrndup(command, last + 1), *part = quoted_from(kept, from), *whole = quoted_from(command, from);
+    const size_t columns = MIN(text_columns(part) - strlen("\"") + strlen(MORE), text_columns(whole));
+    free(whole);
+    free(part);
+    free(kept);
+    return columns;
+}
+
+/* A long command loses its end, and also its start if that makes room for the part that differs. */
+static char *command_shorten(const char *command, size_t difference, size_t width)
+{
+    size_t from = 0;
+    while (from < difference && columns_needed(command, from, difference + DIFFERENCE_SHOWN - 1) > width)
+        from++;
+    while (from && from < difference && command[from] == '.') /* A command may have lost its middle already. */
+        from++;
+    if (columns_needed(command, from, difference) > width)
+        from = 0;
+    const bool has_room = columns_needed(command, from, difference) <= width;
+    char *quoted = quoted_from(command, from);
+    char *text = text_visible(quoted, has_room ? strlen(quoted) : 0, width);
+    free(quoted);
+    return text;
+}
+
+/* Among three commands, the parts that differ may be equal by chance. */
+static bool is_ambiguous(const char *text, const struct logs_cell *cell, const struct row *row, size_t width)
+{
+    bool has_twin = false;
+    for (const struct logs_cell *other = row->cell; *text && other < row->cell + row->columns; other++) {
+        char *shown = command_shorten(other->text, difference_find(other, row), width);
+        has_twin |= text_is(shown, text) && !text_is(other->text, cell->text);
+        free(shown);
+    }
+    return has_twin;
+}
+
+static char *command_text(const struct logs_cell *cell, const struct row *row, size_t width)
+{
+    const char *name = cell->type == 'n' ? "no-op" : "members";
+    if (cell->signs & LOGS_CONTESTED && !(cell->signs & LOGS_DIGEST))
+        width = MAX(width, CONTESTED_LEAST);
+    if (cell->type == 'n' || cell->type == 'm')
+        return text_visible(name, width > strlen(MORE) ? strlen(name) : 0, width);
+    if (!*cell->text)
+        return xstrdup("");
+
+    char *text = command_shorten(cell->text, difference_find(cell, row), width);
+    while (is_ambiguous(text, cell, row, width)) {
+        assert(width < COMMAND_SIZE); /* Whole commands differ. */
+        free(text);
+        text = command_shorten(cell->text, difference_find(cell, row), ++width);
+    }
+    return text;
+}
+
+static char *cell_text(const struct row *row, size_t column, size_t width)
+{
+    const struct logs_cell *cell = &row->cell[column];
     if (!cell->term)
         return xstrdup(cell->signs & LOGS_COMPACTED ? "(snapshot)" : ".");
 
-    char term[TEXT_MAX], signs[TEXT_MAX];
+    char term[TEXT_MAX], digest[sizeof " #12345678"] = "", signs[2 * TEXT_MAX];
     snprintf(term, sizeof term, "%s%" PRIu64, cell->signs & LOGS_INFERRED ? "~" : "", cell->term);
-    snprintf(signs, sizeof signs, "%s%s%s", cell->signs & LOGS_COMMITTED ? " c" : "",
+    if (cell->signs & LOGS_DIGEST)
+        snprintf(digest, sizeof digest, " #%08" PRIx32, (uint32_t)(cell->digest >> 32));
+    snprintf(signs, sizeof signs, "%s%s%s%s", digest, cell->signs & LOGS_COMMITTED ? " c" : "",
              cell->signs & LOGS_APPLIED ? " a" : "", cell->signs & LOGS_CONTESTED ? " !" : "");
-    char *command = command_text(cell, width - MIN(width, strlen(term) + 1 + strlen(signs)));
+    char *command = command_text(cell, row, width - MIN(width, strlen(term) + 1 + strlen(signs)));
     char *text = xasprintf("%s%s%s%s", term, *command ? " " : "", command, signs);
     free(command);
     return text;
+}
+
+static struct row row_of(const struct logs_table *t, size_t number)
+{
+    struct row row = {.columns = t->columns};
+    for (size_t i = 0; i < t->columns; i++)
+        row.cell[i] = t->column[i].cell[number];
+    return row;
 }
 
 /* "A n1 n2 +3" */
@@ -55,7 +145,8 @@ static char *title_of_names(const struct logs_column *column, const char *names)
     if (listed < column->nodes)
         snprintf(more, sizeof more, " +%zu", column->nodes - listed);
     const char run[] = {column->run, ' ', '\0'};
-    return xasprintf("%s%s%s%s", run, names, more, column->is_stopped ? STOPPED : "");
+    const char *stopped = column->is_stopped ? " (stopped)" : "";
+    return xasprintf("%s%s%s%s", run, names, more, column->is_earlier ? " (earlier)" : stopped);
 }
 
 /* Drops the last name. A single name loses its beginning, since long names differ at their ends, as addresses do. */
@@ -112,8 +203,10 @@ static size_t widths_set(struct logs_pen *pen, const struct logs_table *t, size_
         *width = t->rows ? 0 : limit;
         width_extend(width, title_text(&t->column[i], limit));
         width_extend(width, step_cell_text(&t->column[i]));
-        for (size_t row = 0; row < t->rows; row++)
-            width_extend(width, cell_text(&t->column[i].cell[row], limit));
+        for (size_t number = 0; number < t->rows; number++) {
+            const struct row row = row_of(t, number);
+            width_extend(width, cell_text(&row, i, limit));
+        }
         total += GAP + *width;
     }
     return total;
@@ -126,6 +219,19 @@ static void widths_choose(struct logs_pen *pen, const struct logs_table *t)
     size_t limit = CELL_WIDTH_MOST;
     while (widths_set(pen, t, limit) > pen->width && limit > 1)
         limit--;
+    if (t->rows && widths_set(pen, t, limit) > pen->width)
+        widths_set(pen, t, CELL_WIDTH_SPLIT);
+}
+
+/* Selects the next columns that fit on a line. The caller of a table without rows can draw each row only once. */
+static void columns_advance(struct logs_pen *pen, const struct logs_table *t)
+{
+    pen->first = pen->end;
+    for (size_t used = pen->index_width; pen->end < t->columns; pen->end++) {
+        used += GAP + pen->column_width[pen->end];
+        if (t->rows && used > pen->width && pen->end > pen->first)
+            return;
+    }
 }
 
 /* ---- lines ---- */
@@ -150,7 +256,7 @@ static void cells_put(const struct logs_pen *pen, enum logs_line kind, const cha
         fprintf(out, "%-*s", (int)pen->index_width, pen->heading);
     else
         fprintf(out, "%c%*s", kind == LOGS_MARKED_ROW ? '>' : ' ', (int)pen->index_width - 1, label);
-    for (size_t i = 0; i < pen->columns; i++) {
+    for (size_t i = pen->first; i < pen->end; i++) {
         const size_t width = pen->column_width[i];
         fprintf(out, "%*s%s%*s", GAP, "", text[i], (int)(width - MIN(width, text_columns(text[i]))), "");
         free(text[i]);
@@ -166,8 +272,10 @@ static void cells_put(const struct logs_pen *pen, enum logs_line kind, const cha
 void logs_row_draw(struct logs_pen *pen, uint64_t index, bool is_marked, const struct logs_cell cell[])
 {
     char label[TEXT_MAX], *text[LOGS_COLUMNS] = {0};
-    for (size_t i = 0; i < pen->columns; i++) {
-        text[i] = cell_text(&cell[i], pen->column_width[i]);
+    struct row row = {.columns = pen->columns};
+    memcpy(row.cell, cell, pen->columns * sizeof *cell);
+    for (size_t i = pen->first; i < pen->end; i++) {
+        text[i] = cell_text(&row, i, pen->column_width[i]);
         pen->signs |= cell[i].term || cell[i].signs ? cell[i].signs : LOGS_ABSENT;
     }
     text_number(index, label, sizeof label);
@@ -176,29 +284,22 @@ void logs_row_draw(struct logs_pen *pen, uint64_t index, bool is_marked, const s
 
 static void rows_draw(struct logs_pen *pen, const struct logs_table *t)
 {
-    for (size_t row = 0; row < t->rows; row++) {
-        struct logs_cell cell[LOGS_COLUMNS] = {0};
-        const bool is_marked = t->first + row == t->marked;
+    for (size_t number = 0; number < t->rows; number++) {
+        const struct row row = row_of(t, number);
+        const bool is_marked = t->first + number == t->marked;
         bool is_known = false;
-        for (size_t i = 0; i < t->columns; i++) {
-            cell[i] = t->column[i].cell[row];
-            is_known |= cell[i].term || cell[i].signs;
-        }
+        for (size_t i = 0; i < t->columns; i++)
+            is_known |= row.cell[i].term || row.cell[i].signs;
         if (is_known || is_marked)
-            logs_row_draw(pen, t->first + row, is_marked, cell);
+            logs_row_draw(pen, t->first + number, is_marked, row.cell);
     }
 }
 
-void logs_table_draw(struct logs_pen *pen, const struct logs_table *t)
+static void columns_draw(struct logs_pen *pen, const struct logs_table *t)
 {
-    assert(t->columns <= LOGS_COLUMNS && t->rows <= LOGS_ROWS);
-    pen->columns = t->columns;
-    pen->omitted += t->omitted;
-    widths_choose(pen, t);
-
     char *text[LOGS_COLUMNS] = {0};
     bool has_steps = false;
-    for (size_t i = 0; i < t->columns; i++) {
+    for (size_t i = pen->first; i < pen->end; i++) {
         text[i] = title_text(&t->column[i], pen->column_width[i]);
         pen->signs |= strchr(text[i], '~') ? LOGS_INFERRED : 0;
         has_steps |= *t->column[i].step != '\0';
@@ -208,9 +309,22 @@ void logs_table_draw(struct logs_pen *pen, const struct logs_table *t)
     if (!has_steps)
         return;
 
-    for (size_t i = 0; i < t->columns; i++)
+    for (size_t i = pen->first; i < pen->end; i++)
         text[i] = step_cell_text(&t->column[i]);
     cells_put(pen, LOGS_ROW, "step", text);
+}
+
+void logs_table_draw(struct logs_pen *pen, const struct logs_table *t)
+{
+    assert(t->columns <= LOGS_COLUMNS && t->rows <= LOGS_ROWS);
+    pen->columns = t->columns;
+    pen->omitted += t->omitted;
+    pen->end = 0;
+    widths_choose(pen, t);
+    do {
+        columns_advance(pen, t);
+        columns_draw(pen, t);
+    } while (pen->end < t->columns);
 }
 
 void logs_legend_draw(struct logs_pen *pen)
@@ -224,6 +338,7 @@ void logs_legend_draw(struct logs_pen *pen)
         {LOGS_ABSENT, ". absent or unknown"},
         {LOGS_INFERRED, "~ inferred"},
         {LOGS_CONTESTED, "! same term but different commands"},
+        {LOGS_DIGEST, "# digest of the whole command"},
     };
     char line[STEP_TEXT_SIZE] = "   term and command";
     const char *joint = "; ";
@@ -239,6 +354,9 @@ void logs_legend_draw(struct logs_pen *pen)
         snprintf(line + used, sizeof line - used, "%s%s", joint, meanings[i].words);
         joint = ", ";
     }
+    const size_t used = strlen(line);
+    if (pen->moment && *pen->moment && used + strlen("; logs at ") + strlen(pen->moment) <= pen->width)
+        snprintf(line + used, sizeof line - used, "; logs at %s", pen->moment);
     line_put(pen, LOGS_LEGEND, line);
     if (!pen->omitted)
         return;

@@ -2,17 +2,16 @@
 
 #include <inttypes.h>
 
-#include "protocol/fact_words.h"
+#include "raft/lookalike.h"
 #include "util/alloc.h"
 #include "verdict/data_words.h"
 #include "verdict/names.h"
 
 void verdict_entry(const struct raft_variant *entry, char *out, size_t size)
 {
-    char words[4 * sizeof entry->text + 8];
+    char words[LOOKALIKE_WORDS];
     if (entry)
-        snprintf(out, size, "%s (term %" PRIu64 ")",
-                 entry_words(entry->type, entry->text, entry->digest, words, sizeof words), entry->term);
+        snprintf(out, size, "%s (term %" PRIu64 ")", lookalike_words(entry, words, sizeof words), entry->term);
     else
         snprintf(out, size, "nothing");
 }

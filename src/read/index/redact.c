@@ -32,6 +32,7 @@ static void text_into(const struct redactor *r, char *out, size_t size)
 static void redact_entry(const struct redactor *r, struct raft_entry *entry)
 {
     entry->digest = redact_number(r->key, entry->digest);
+    *entry->end = '\0';
     if (entry->type != 'm' && entry->type != 'n')
         text_into(r, entry->text, sizeof entry->text);
 }

@@ -135,6 +135,7 @@ void listener_name(const struct way *way, char out[RAFT_NODE_NAME]);
 void entry_content(struct raft_entry *entry, char type, const void *content, size_t length);
 /* The printable start of some bytes, cut with "..."; hex if they are not text. */
 void entry_text(char *out, size_t size, const void *content, size_t length);
+void entry_end(struct raft_entry *entry, const void *content, size_t length); /* after its text is set */
 
 #define MESSAGE_ENTRIES_MAX 65536
 /* Room for so many entries, zeroed. NULL: none, or too many. */

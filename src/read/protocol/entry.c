@@ -9,8 +9,14 @@
 #include "protocol/adapter.h"
 #include "protocol/entry_names.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define TEXT_LEAST 8 /* room for a little, and "..." */
+
+static bool is_printable(uint8_t byte)
+{
+    return byte >= 0x20 && byte < 0x7f;
+}
 
 void entry_text(char *out, size_t size, const void *content, size_t length)
 {
@@ -24,7 +30,7 @@ void entry_text(char *out, size_t size, const void *content, size_t length)
     size_t text = 0, n = 0;
     while (length && !p[length - 1])
         length--; /* padding */
-    while (text < length && p[text] >= 0x20 && p[text] < 0x7f)
+    while (text < length && is_printable(p[text]))
         text++;
     bool hex = text < length && text < size - 1;
     size_t fit = hex ? (size - 1) / 2 : size - 1;
@@ -39,6 +45,23 @@ void entry_text(char *out, size_t size, const void *content, size_t length)
     memcpy(out + n, cut ? "..." : "", cut ? 4 : 1);
 }
 
+void entry_end(struct raft_entry *entry, const void *content, size_t length)
+{
+    const uint8_t *p = content;
+    *entry->end = '\0';
+    if (!text_ends(entry->text, "..."))
+        return;
+
+    while (length && !p[length - 1])
+        length--; /* padding */
+    size_t kept = 0;
+    while (kept < MIN(length, sizeof entry->end - 1) && is_printable(p[length - 1 - kept]))
+        kept++;
+    if (kept < sizeof entry->end - 1) /* It takes two digits for each byte. */
+        kept = MIN(length, (sizeof entry->end - 1) / 2);
+    entry_text(entry->end, sizeof entry->end, p + length - kept, kept);
+}
+
 void entry_content(struct raft_entry *entry, char type, const void *content, size_t length)
 {
     entry->type = type;
@@ -48,6 +71,7 @@ void entry_content(struct raft_entry *entry, char type, const void *content, siz
     const bool is_binary = plain_prefix_length(content, start) < start;
     if (!is_binary || !fields_text(content, length, '\'', entry->text, sizeof entry->text))
         entry_text(entry->text, sizeof entry->text, content, length);
+    entry_end(entry, content, length);
     entry_names_see(entry->digest, content, length);
 }
 

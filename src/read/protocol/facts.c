@@ -17,7 +17,7 @@
 #define ENTRY_LEAST 6         /* bytes of an entry: its count is believed so far as they are there */
 
 /* What gets a member there must be written and read here; then raise FACTS_VERSION. */
-_Static_assert(sizeof(struct raft_entry) == 88 && sizeof(struct raft_message) == 600 && sizeof(struct raft_fact) == 344,
+_Static_assert(sizeof(struct raft_entry) == 104 && sizeof(struct raft_message) == 600 && sizeof(struct raft_fact) == 360,
                "facts.c has to know all members of a fact");
 
 struct facts_writer {
@@ -94,13 +94,24 @@ static void put_text(struct buffer *w, const char *text)
     w->length = (size_t)(body + length - w->data);
 }
 
+/* The end of a command follows the zero of its text. So the format is that of releases which kept no end. */
+static void put_command(struct buffer *w, const struct raft_entry *entry)
+{
+    const size_t text = strlen(entry->text) + 1;
+    const size_t end = *entry->end ? strlen(entry->end) + 1 : 0;
+    uint8_t *body = pack_str_header(room(w, PACK_MAX + text + end), (uint32_t)(text + end));
+    memcpy(body, entry->text, text);
+    memcpy(body + text, entry->end, end);
+    w->length = (size_t)(body + text + end - w->data);
+}
+
 static void put_entry(struct buffer *w, const struct raft_entry *entry)
 {
     put(w, entry->index);
     put(w, entry->term);
     put(w, entry->digest);
     put(w, (uint64_t)(uint8_t)entry->type);
-    put_text(w, entry->text);
+    put_command(w, entry);
     put_text(w, entry->members);
 }
 
@@ -221,13 +232,24 @@ static void take_into(struct cursor *c, char *out, size_t size)
     out[length] = 0;
 }
 
+static void take_command(struct cursor *c, struct raft_entry *entry)
+{
+    const char *text = take_text(c);
+    if (!text)
+        return;
+    const char *end = text + strlen(text) + 1;
+    memcpy(entry->text, text, strnlen(text, sizeof entry->text - 1));
+    if (end < (const char *)c->data + c->at)
+        memcpy(entry->end, end, strnlen(end, sizeof entry->end - 1));
+}
+
 static void take_entry(struct cursor *c, struct raft_entry *entry)
 {
     *entry = (struct raft_entry){ .index = take(c) };
     entry->term = take(c);
     entry->digest = take(c);
     entry->type = (char)take(c);
-    take_into(c, entry->text, sizeof entry->text);
+    take_command(c, entry);
     entry->members = take_text(c);
 }
 

@@ -166,6 +166,7 @@ static void mark_state(const struct map *names, struct walk *w, const struct flo
         struct raft_fact fact = {.kind = kinds[i].fact, .text = *text ? text : NULL};
         mark_fill(names, &fact, value[0], value[1], value[2]);
         entry_text(fact.entry.text, sizeof fact.entry.text, text, length);
+        entry_end(&fact.entry, text, length);
         mark_emit(w, at, by, &fact);
         return;
     }

@@ -32,6 +32,7 @@ struct raft_entry {
     uint64_t digest;      /* XXH3-64 of type and content; equal entries have equal digests on all nodes of a run */
     char type;            /* 'c' command, 'n' no-op or barrier, 'm' membership, '?' */
     char text[48];        /* what people recognise it by: printable start of the content, cut with "..." */
+    char end[23];         /* the last bytes of a content that `text` cuts, in the same form; "": not known */
     const char *members;  /* type 'm', where it can be read: the configuration as in RAFT_FACT_CONFIGURATION. NULL: unknown.
                              Valid during the callback */
 };

@@ -321,6 +321,8 @@ static void unseen_print(const struct diff_column column[2])
 static int compare_logs(struct cmd_context *c, struct side side[2])
 {
     struct diff_style style = style_of(c);
+    if (text_is(side[0].view.path, side[1].view.path)) /* Within one run, entries are compared exactly. */
+        side[1].run = side[0].run;
     struct diff_column column[2] = {
         {side[0].run, diff_run_node(side[0].run, side[0].node), 0},
         {side[1].run, diff_run_node(side[1].run, side[1].node), 1},

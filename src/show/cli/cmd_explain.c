@@ -30,6 +30,7 @@
 #include "store/fruitless.h"
 #include "store/machine.h"
 #include "store/own_probes.h"
+#include "store/passed.h"
 #include "store/redact.h"
 #include "triage/known.h"
 #include "triage/triage.h"
@@ -337,12 +338,19 @@ static void verdict_keep(struct judged *j, const struct triage_result *result, s
     triage_cache_put(cache, &key, result, count);
 }
 
+/* Such a run has no id, and its path is long. */
+static bool names_passing_run(const struct cmd_context *c)
+{
+    return c->argc && text_starts(c->argv[0], PASSED_NAME);
+}
+
 static char *question_make(const struct cmd_context *c, const struct run_view *v)
 {
     char options[128];
-    snprintf(options, sizeof options, "%d%d%d%d%d%d%d%d %s %d%d%d %d %zu %d%d", verbose, no_source, no_probes, no_passing,
+    snprintf(options, sizeof options, "%d%d%d%d%d%d%d%d %s %d%d%d %d %zu %d%d %.20s", verbose, no_source, no_probes, no_passing,
              any_failure, ascii, c->json, c->color, lanes, own_probes_is_chosen(), term_screen(), term_utf8(),
-             term_width(), verdict_width(), has_directory(v->store), has_command(v->store));
+             term_width(), verdict_width(), has_directory(v->store), has_command(v->store),
+             names_passing_run(c) ? c->argv[0] : "");
     return prove_it || known ? NULL : explain_question(v, options);
 }
 
@@ -397,10 +405,17 @@ static void print_text(const struct cmd_context *c, struct judged *j, struct exp
     const bool replays = machine_examine(&x, j->v.store, &obstacle);
     a->has_obstacle = *obstacle.message;
     x.is_short = !verbose;
+    if (names_passing_run(c))
+        x.run = c->argv[0];
 
+    /* After a failure, only NOT SEEN has the problems of a probe file that the user has just named. */
+    const bool is_brief = !verbose && term_screen() && (outcome_is_short(&x) || !own_probes_is_chosen());
+    const bool is_unchecked = claims_cause_kind(&x.verdict->claims) == CLAIM_UNCHECKED && outcome_is_short(&x);
     struct diagnostic screen;
-    const bool has_screen = diagnostic_make(&screen, &x, replays);
+    const bool has_screen = !(is_brief && is_unchecked) && diagnostic_make(&screen, &x, replays);
     if (has_screen) {
+        if (verbose) /* LOGS has the table. */
+            screen.logs.columns = 0;
         diagnostic_print(&screen, &style, a->out);
         fputc('\n', a->out);
     }
@@ -419,7 +434,6 @@ static void print_text(const struct cmd_context *c, struct judged *j, struct exp
         }
     }
 
-    const bool is_brief = !verbose && term_screen() && !own_probes_is_chosen(); /* NOT SEEN has the problems of that file. */
     explanation_print(&x, has_screen ? &screen : NULL, is_brief, &style, a->out);
 }
 

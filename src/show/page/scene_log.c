@@ -1,4 +1,5 @@
 /* The logs of the nodes around the first index at which they differ, and every change of them. */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -6,9 +7,11 @@
 #include "page/scene.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
+#include "raft/lookalike.h"
 #include "raft/parts.h"
 #include "util/alloc.h"
 
+#define TEXT_BEFORE_DIGEST 32
 #define ROWS_BEFORE 100
 #define INDEXES_COMPARED 4000000u
 
@@ -92,25 +95,33 @@ static int entry_keep(struct scene_log *log, const struct raft_variant *v)
     struct raft_entry *entry = &log->entry[known - 1];
     entry->digest = v->digest;
     entry->type = v->type;
-    memcpy(entry->text, v->text, sizeof entry->text);
+    lookalike_text(v, entry->text);
+    if (v->shows_digest) /* The page has only this text for the entry. */
+        snprintf(entry->text + strnlen(entry->text, TEXT_BEFORE_DIGEST), sizeof entry->text - TEXT_BEFORE_DIGEST,
+                 "%s #%08" PRIx32, strlen(entry->text) > TEXT_BEFORE_DIGEST ? "..." : "", (uint32_t)(v->digest >> 32));
     return (int)known - 1;
 }
 
-static struct scene_cell cell_read(struct scene_log *log, struct raft_node *n, uint64_t index)
+static struct scene_cell cell_read(struct scene_log *log, struct raft_cluster *c, struct raft_node *n, uint64_t index)
 {
     const struct raft_slot *slot = index <= n->last && index > n->base ? raft_node_slot(n, index) : NULL;
     if (!slot || !slot->variant)
         return (struct scene_cell){.entry = SCENE_NO_ENTRY};
+
+    /* A new entry changes the text of those that look like it. */
+    const bool has_lookalike = slot->variant->shows_end || slot->variant->shows_digest;
+    for (const struct raft_variant *v = has_lookalike ? raft_cluster_entries(c, index) : NULL; v; v = v->next)
+        entry_keep(log, v);
     return (struct scene_cell){entry_keep(log, slot->variant),
                                .is_committed = slot->committed.how != RAFT_HOW_NONE || index <= n->commit,
                                .is_applied = index <= n->applied || slot->committed.how == RAFT_HOW_APPLIED,
                                .is_inferred = !raft_slot_is_seen(n, slot)};
 }
 
-static void changes_add(struct scene_log *log, int lane, struct raft_node *n, uint64_t step)
+static void changes_add(struct scene_log *log, int lane, struct raft_cluster *c, struct raft_node *n, uint64_t step)
 {
     for (uint64_t i = 0; i <= log->last - log->first && log->changes < SCENE_CHANGES; i++) {
-        const struct scene_cell now = cell_read(log, n, log->first + i);
+        const struct scene_cell now = cell_read(log, c, n, log->first + i);
         struct scene_cell *old = &log->cell[lane][i];
         const bool has_same_marks = now.is_committed == old->is_committed && now.is_applied == old->is_applied;
         if (now.entry == old->entry && has_same_marks && now.is_inferred == old->is_inferred)
@@ -169,7 +180,7 @@ void scene_log_see(struct scene *s, const struct raft_observation *seen, int lan
 {
     struct raft_node *n = &seen->model->node[seen->node];
     if (s->log.last && touches(&s->log, &s->lane[lane], n, seen->fact))
-        changes_add(&s->log, lane, n, step);
+        changes_add(&s->log, lane, &seen->model->cluster[n->cluster], n, step);
 }
 
 const char *scene_entry_text(const struct raft_entry *entry)

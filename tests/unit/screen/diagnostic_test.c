@@ -107,7 +107,7 @@ static void the_logs_displace_callers_but_no_condition(void **state)
     static const struct {
         const char *first, *second;
         size_t excess;
-        bool has_logs, has_callers, has_first;
+        bool logs_fit, has_callers, has_first;
     } cases[] = {
         {"last := 1", "if behind {", 0, true, true, true},   {"last := 1", "if behind {", 1, true, false, true},
         {"last := 1", "if behind {", 2, true, false, false}, {"last := 1", "if behind {", 3, false, true, true},
@@ -115,10 +115,16 @@ static void the_logs_displace_callers_but_no_condition(void **state)
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char *text = crowded_screen(cases[i].first, cases[i].second, cases[i].excess);
-        assert_fits(text);
-        assert_int_equal(strstr(text, "term and command") != NULL, cases[i].has_logs);
+        assert_non_null(strstr(text, "term and command"));
+        assert_int_equal(d.are_logs_extra, !cases[i].logs_fit);
         assert_int_equal(strstr(text, "called by") != NULL, cases[i].has_callers);
         assert_int_equal(strstr(text, cases[i].first) != NULL, cases[i].has_first);
+        free(text);
+
+        if (d.are_logs_extra)
+            d.logs.columns = 0;
+        text = diagnostic_text(&d);
+        assert_fits(text);
         free(text);
     }
 }

@@ -31,7 +31,7 @@ static void a_narrow_table_keeps_terms_and_signs(void **state)
     assert_true(logs_table_has_conflict(&t));
     assert_drawn(&t, 40,
                  "   index  server-1 +1     ...00.200:7002\n"
-                 ">      7  2 \"a lo... c !  ~2 \"a lon... !\n");
+                 ">      7  2 \"...t 1\" c !  ~2 \"...rt 2\" !\n");
 }
 
 static void another_run_or_a_missing_entry_is_no_conflict(void **state)

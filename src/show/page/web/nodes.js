@@ -10,6 +10,7 @@ const STATE_FIELDS = {
     snapshot: "snapshot"
 };
 const TERM_COLORS = 8;
+const SHARED_SHOWN = 2; // characters before the first one that differs
 
 function heading(scope, text) {
     return Object.assign(element("th", "", text), {scope, title: text});
@@ -17,6 +18,18 @@ function heading(scope, text) {
 
 function entryText(cell) {
     return cell?.term === undefined ? "" : `${cell.term} ${cell.text}`;
+}
+
+// A cell cuts the end of a long command. So the command loses the start that it shares with another one of its row.
+function distinctText(text, others) {
+    const shared = others.filter((other) => other !== text).map((other) => {
+        let length = 0;
+        while (length < text.length && text[length] === other[length])
+            length++;
+        return length;
+    });
+    const from = Math.max(0, ...shared) - SHARED_SHOWN;
+    return from > SHARED_SHOWN ? `…${text.slice(from)}` : text;
 }
 
 function entrySign(cell) {
@@ -94,8 +107,9 @@ class Nodes {
         const lines = [];
         for (let i = 0; i < count; i++) {
             const index = begin + i;
-            const cells =
-                states.map((state, lane) => this.logCell(index, now[lane].get(index), before[lane].get(index), state));
+            const texts = now.map((log) => log.get(index)?.text ?? "");
+            const cells = states.map(
+                (state, lane) => this.logCell(index, now[lane].get(index), before[lane].get(index), state, texts));
             const isDivergent = index === divergent;
             lines.push(element("tr", isDivergent ? "divergent" : "", heading("row", isDivergent ? `✗ ${index}` : index),
                                ...cells));
@@ -114,13 +128,13 @@ class Nodes {
             reveal(this.log, target);
     }
 
-    logCell(index, now, before, state) {
+    logCell(index, now, before, state, texts) {
         const cell = element("td");
         if (entryText(now)) {
             cell.className = `t${now.term % TERM_COLORS}`;
             cell.title = `term ${now.term}: ${now.text}${now.inferred ? " (inferred)" : ""}`;
             const term = element("strong", "", `${now.inferred ? "~" : ""}${now.term}`);
-            cell.append(element("span", "sign", entrySign(now)), term, ` ${now.text}`);
+            cell.append(element("span", "sign", entrySign(now)), term, ` ${distinctText(now.text, texts)}`);
         } else if (index <= state?.snapshot) {
             cell.append("snapshot");
         } else if (index <= state?.last) {
