@@ -21,10 +21,12 @@ follow_in "$scratch/manual" "$drd" answer.md
 
 # The example's messages are msgpack. Each run has its own leader, so the passing run is no clue.
 expect 1 "$drd" explain -v @~1
-says 'had answered Add command="c" with AddReply entries=' 'timeout chosen at n.@[0-9]+ with getrandom'
+says 'had answered Add command="c" with AddReply entries='
+says 'timeout chosen at n.@[0-9]+ with getrandom'
 lacks '\\x|^PASSING|refused the connection'
 expect 0 "$drd" log --all @~1
-says '20 bytes Add command="a"' 'getrandom -> 1 byte [0-9a-f]{2} '
+says '20 bytes Add command="a"'
+says 'getrandom -> 1 byte [0-9a-f]{2} '
 lacks '\\x'
 
 # A terminal has the table on its first 30 lines, and a pass in a few.

@@ -87,7 +87,7 @@ static const struct arrow {
     {"promise", "account fingerprint stall cause verdict history raft copies incident failure log protocol flow "
                 "simulate store"},
     {"clients", "verdict history code values tracer flow store"},
-    {"clues", "account stall verdict diff history raft incident failure protocol store trace"},
+    {"clues", "promise account stall verdict diff history raft incident failure protocol store trace"},
     {"question", "clients program promise account stall cause verdict why copies flow replay store"},
     {"proof", "fingerprint verdict store"},
     {"conclude",

@@ -175,8 +175,10 @@ static void ending_say(struct doc *d, const struct account *a, const struct conc
     if (end->site)
         site_say(d, a, end);
     const bool is_last_line = end->is_sudden && !end->is_quoted && !has_site_message;
+    const bool is_logged = end->is_quoted && end->group && !has_site_message;
+    const char *joint = is_logged ? exit_message_joint(end->group->first) : ": ";
     if (*reason && !is_repeated(a, end, reason))
-        doc_append(d, "%s%s", is_last_line ? "; its last line was: " : ": ", reason);
+        doc_append(d, "%s%s", is_last_line ? "; its last line was: " : joint, reason);
     if (lines < 2 || account_is_failed_test(a, p))
         return;
 

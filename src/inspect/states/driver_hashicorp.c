@@ -74,7 +74,8 @@ static void replica_describe(struct cursor *c, struct replica *r, struct value r
     struct value configuration = field_of(c, raft, "conf");
     if (value_bytes(&c->reader, field_of(c, raft, "localID"), &id, &length))
         text_copy(id, r->id, sizeof r->id);
-    if (*r->id && (length < RANDOM_ID_LEAST || store_process_is_helper(c->process)))
+    const bool prefers_process = length >= RANDOM_ID_LEAST || text_ends(c->process->node, r->id); /* as n1 for 1 */
+    if (*r->id && (!prefers_process || store_process_is_helper(c->process)))
         snprintf(r->name, sizeof r->name, "%.*s", length < RANDOM_ID_LEAST ? RANDOM_ID_LEAST : 15, r->id);
     if (value_settle(&c->reader, fsm, &fsm))
         r->type = fsm.type->name;

@@ -107,11 +107,13 @@ static void add_state(struct account_answer *answer, const struct conclusion *c,
     memcpy(answer->state, state, sizeof state);
 }
 
-/* A test that polls gets the same answer many times. */
+/* A test that polls gets the same answer many times, or none until the last time. `a` is the later one. */
 static bool is_repeat(const struct account_answer *a, const struct account_answer *b)
 {
-    return a->request[0] && a->is_answered == b->is_answered && !strcmp(a->node, b->node) &&
-           !strcmp(a->request, b->request) && !strcmp(a->answer, b->answer);
+    const bool is_retried = a->is_answered && !b->is_answered;
+    const bool has_same_answer = a->is_answered == b->is_answered && !strcmp(a->answer, b->answer);
+    return a->request[0] && !strcmp(a->node, b->node) && !strcmp(a->request, b->request) &&
+           (is_retried || has_same_answer);
 }
 
 /* The check failed because it got no answer. */

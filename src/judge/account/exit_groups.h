@@ -47,6 +47,8 @@ bool exit_groups_have(const struct exit_groups *all, const struct store_process 
 
 /* exit_words.c */
 void exit_message_text(const struct node_exit *x, char *out, size_t size);
+/* What comes before that message. A node that ran on for a second may have had another reason to exit. */
+const char *exit_message_joint(const struct node_exit *x);
 /* "n1 and n2 exited 3 times with status 1, from 2.0 s to 5.1 s" */
 void exit_group_text(const struct exit_groups *all, const struct exit_group *g, char *out, size_t size);
 void exit_loop_text(const struct exit_group *g, char *out, size_t size); /* for a title; with the message */

@@ -10,6 +10,7 @@
 #include "util/alloc.h"
 #include "util/sentence.h"
 #include "util/text.h"
+#include "util/units.h"
 #include "verdict/conclusion.h"
 #include "verdict/incident_words.h"
 #include "verdict/reason.h"
@@ -29,6 +30,12 @@ void exit_message_text(const struct node_exit *x, char *out, size_t size)
     const char *aside = main == x->message ? x->exception : x->message;
     snprintf(out, size, "%s%s%s%s%s%s", main, *x->root ? ", caused by " : "", x->root, *aside ? " (" : "", aside,
              *aside ? ")" : "");
+}
+
+const char *exit_message_joint(const struct node_exit *x)
+{
+    const bool has_outlived = x->process->end > x->said.time + SECOND;
+    return has_outlived ? "; earlier it logged: " : ": ";
 }
 
 static void nodes_text(const struct exit_group *g, char *out, size_t size)
@@ -52,7 +59,8 @@ void exit_loop_text(const struct exit_group *g, char *out, size_t size)
     else
         exit_message_text(g->last, message, sizeof message);
     const char *alone = g->count > 1 ? "exits again after each start" : "exited";
-    snprintf(out, size, "%s %s: %s", who, g->nodes > 1 ? "exit with the same error" : alone, message);
+    snprintf(out, size, "%s %s%s%s", who, g->nodes > 1 ? "exit with the same error" : alone,
+             g->nodes > 1 ? ": " : exit_message_joint(g->last), message);
 }
 
 void exit_group_text(const struct exit_groups *all, const struct exit_group *g, char *out, size_t size)

@@ -73,7 +73,7 @@ static void non_voters_drop(const struct raft_model *m, struct cluster *c)
         if (members && (!latest || members->index > latest->index))
             latest = members;
     }
-    c->voters = latest ? members_voters(latest->text) : 0;
+    c->voters = latest && !latest->is_inferred ? members_voters(latest->text) : 0;
     if (!c->voters)
         return;
 

@@ -115,8 +115,11 @@ static bool difference_find(const struct clue_search *s, const bool *is_server, 
         const bool is_file = (d->own ? d->own : d->usual)->origin == INCIDENT_FROM_CONTENT;
         if (all == 2 && is_file && !(d->own && d->usual)) /* Two nodes seldom read the same data files. */
             return false;
+        const bool has_both = d->own && d->usual;
+        const bool is_id = has_both && text_ends(s->node[node]->process->node, d->own->value) &&
+                           text_ends(s->node[model]->process->node, d->usual->value);
         if (all == 2)
-            return node > model && !(d->own && d->usual && is_own_by_nature(d->own, d->usual));
+            return node > model && !is_id && !(has_both && is_own_by_nature(d->own, d->usual));
         if (2 * d->peers > all)
             return true;
     }

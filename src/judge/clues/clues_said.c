@@ -6,6 +6,7 @@
 #include "clues/clue_search.h"
 #include "log/compare.h"
 #include "log/digest.h"
+#include "promise/lost_entry.h"
 #include "stall/stall.h"
 #include "stall/stuck.h"
 #include "util/alloc.h"
@@ -155,7 +156,8 @@ static void leads_move(const struct clue_search *s, struct log_digest *d, size_t
 static void leads_report(const struct clue_search *s, struct log_digest *d)
 {
     const struct verdict *v = &s->conclusion->verdict;
-    const bool has_cause = v->cause.rule_break || clue_linked_stall(s) || v->account->quoted || s->conclusion->crashed;
+    const bool has_cause = v->cause.rule_break || clue_linked_stall(s) || v->account->quoted ||
+                           s->conclusion->crashed || lost_entry_is_gone(v->promise);
     const enum log_row_kind strong = v->finding ? LOG_ROW_WARNING : LOG_ROW_ERROR;
     leads_move(s, d, LEADS_MOST, has_cause ? LOG_ROW_LASTING : strong, false);
     if (!v->finding && add_refusal(s))
@@ -220,12 +222,14 @@ void clues_add_said(struct clue_search *s)
     struct log_digest d = nodes_digest(s);
     s->onset = onset_find(s, &d);
     leads_report(s, &d);
+    if (lost_entry_is_gone(s->conclusion->verdict.promise)) /* The other lines are about the workload's faults. */
+        d.count = 0;
     for (struct log_row *row = d.row; row < d.row + d.count; row++) {
         if (row->is_shown)
             row_report(s, row, LOG_DIGEST_QUOTE);
     }
     for (struct log_row *row = d.row; row < d.row + d.count; row++) {
-        if (!row->is_shown && row_report(s, row, LOG_DIGEST_QUOTE))
+        if (!row->is_shown && row->complaint->level >= PROBLEM_WARNING && row_report(s, row, LOG_DIGEST_QUOTE))
             s->out->hidden[section_of(row)]++;
     }
     s->out->templates_left_out = d.left_out;

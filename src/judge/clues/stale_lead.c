@@ -1,13 +1,15 @@
 #include "clues/stale_lead.h"
 
 #include "history/http_reads.h"
+#include "promise/lost_entry.h"
 #include "util/alloc.h"
 #include "verdict/observed.h"
 
 void stale_lead_find(struct conclusion *c, const struct conclusion_run *run)
 {
     struct stale_read found;
-    const bool is_unexplained = c->kind == CONCLUSION_CHECK && !c->verdict.finding;
+    const bool is_lost = lost_entry_is_gone(c->verdict.promise); /* Each later read misses it. */
+    const bool is_unexplained = c->kind == CONCLUSION_CHECK && !c->verdict.finding && !is_lost;
     const bool has_cluster =
         c->model->nodes || verdict_gap(&c->verdict, GAP_UNREAD_NODES) || verdict_gap(&c->verdict, GAP_LIBRARY);
     const struct observed *o = is_unexplained && has_cluster ? conclusion_requests(c, run, &c->moment.at) : NULL;

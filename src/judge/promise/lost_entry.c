@@ -358,3 +358,8 @@ bool lost_entry_follows_violation(const struct lost_entry *x, const struct verdi
                                       .sides = 1};
     return x->rival && (v->cause.rule_break->class == RAFT_T14 || cause_depends(v->model, &here, v->cause.rule_break));
 }
+
+bool lost_entry_is_gone(const struct promise *p)
+{
+    return p && p->entry && p->entry->kind != LOST_UNEXPLAINED && p->entry->kind != LOST_UNSERVED;
+}

@@ -64,5 +64,8 @@ const struct blame_event *lost_entry_event(const struct lost_entry *x, enum blam
 const struct copy *lost_entry_snapshot_copy(const struct lost_entry *x, const struct raft_model *m, int node);
 bool lost_entry_is_early(const struct lost_entry *x); /* The answer is the cause. Accepts NULL, as the next does. */
 bool lost_entry_follows_violation(const struct lost_entry *x, const struct verdict *v);
+/* Whether Raft's facts show how the nodes lost the promised write. Accepts NULL. */
+struct promise;
+bool lost_entry_is_gone(const struct promise *p);
 
 #endif

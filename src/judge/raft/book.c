@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/generic.h"
 #include "protocol/probed.h"
 #include "raft/opaque.h"
 #include "raft/parts.h"
@@ -162,7 +163,8 @@ static void configuration_put(struct step *s, uint64_t index, const char *text, 
     if (b->configurations + 1 == CONFIGURATIONS_MAX)
         raft_model_bound(s->model, CONFIGURATIONS_MAX, "configurations of a node");
     b->members[b->configurations++] =
-        (struct raft_members){.index = index, .at = step_witness(s, how, true), .text = xstrdup(text), .deferred = s->fact->deferred};
+        (struct raft_members){.index = index, .at = step_witness(s, how, true), .text = xstrdup(text), .deferred = s->fact->deferred,
+                              .is_inferred = protocol_is_generic(s->fact->protocol)};
 }
 
 /* etcd's entries hold only the difference. Without its WAL, the members of a snapshot are known until the next change. */

@@ -53,6 +53,7 @@ struct raft_members {
     char *text;              /* as RAFT_FACT_CONFIGURATION */
     bool installed;          /* it came with a snapshot that the node was sent */
     bool deferred;           /* as raft_fact.deferred */
+    bool is_inferred;        /* These are the nodes that exchanged messages. A node that never started is missing. */
 };
 
 /* Steps in which a node learnt how far it may commit. */

@@ -98,7 +98,7 @@ static void add_arithmetic(const struct stall_inquiry *q, const struct reach *r)
         kind = REASON_ALONE;
     stall_add(q, kind, .at = stall_evidence_node(q->evidence, r->node)->candidacies.first,
               .node = stall_name(q, r->node), .nodes = reasons_names(&q->stall->cause, name, names), .count = names,
-              .total = r->roster.is_known ? r->roster.voters : 0, .seen = r->roster.is_known ? 0 : r->roster.voters,
+              .total = r->roster.is_listed ? r->roster.voters : 0, .seen = r->roster.is_listed ? 0 : r->roster.voters,
               .majority = r->roster.majority);
 }
 

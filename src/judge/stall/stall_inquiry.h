@@ -81,7 +81,8 @@ struct stall_member {
 struct stall_roster {
     struct stall_member voter[ROSTER_MOST];
     size_t voters, majority;
-    bool is_known; /* from a configuration; otherwise these are the nodes that were seen */
+    bool is_known;  /* from a configuration; otherwise these are the nodes that were seen */
+    bool is_listed; /* The program has listed them. An inferred configuration lacks a node that never started. */
 };
 
 struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char *id);

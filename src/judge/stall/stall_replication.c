@@ -182,7 +182,8 @@ static struct stall_outcome explain_missing_majority(const struct stall_inquiry 
     const struct stall_period *p = &q->stall->period;
     const struct stall_node *leader = stall_evidence_node(q->evidence, p->reign.leader);
     const bool is_changing = p->index && leader->members_index >= p->index;
-    stall_add(q, p->is_quiet ? REASON_FEW_REACHED : REASON_FEW_STORED, .count = supporters, .total = roster->voters,
+    stall_add(q, p->is_quiet ? REASON_FEW_REACHED : REASON_FEW_STORED, .count = supporters,
+              .total = roster->is_listed ? roster->voters : 0, .seen = roster->is_listed ? 0 : roster->voters,
               .majority = roster->majority, .index = p->index);
     if (is_changing)
         stall_add(q, REASON_CHANGE_PENDING, .index = leader->members_index);

@@ -271,12 +271,15 @@ void stall_roster_read(const struct stall_inquiry *q, int node, struct stall_ros
     const char *new_side = text ? side_read(q, text, out) : NULL;
     if (!text || !out->voters)
         roster_of_seen(q, out);
+    const struct raft_members *own = members_at(&q->model->node[node].book, UINT64_MAX);
+    out->is_listed = out->is_known && !(own && own->is_inferred);
     if (!new_side)
         return;
 
     /* A joint configuration needs both majorities. The weaker side decides. */
     struct stall_roster other;
     side_read(q, new_side, &other);
+    other.is_listed = true;
     if (other.voters && spare_voters(q, node, &other) <= spare_voters(q, node, out))
         *out = other;
 }

@@ -30,8 +30,10 @@ void quorum_doubt(const struct step *s, struct raft_break *b)
     if (b)
         b->assumes_voters = !members_are_known(s->node, b->index ? b->index : UINT64_MAX);
     if (b && step_dialect(s)->infers_members) {
+        const struct raft_members *members = members_at(&s->node->book, UINT64_MAX);
         b->harmless = true;
-        break_likely(b, "DRD took all nodes that exchanged messages for voters");
+        break_likely(b, !members || members->is_inferred ? "DRD took all nodes that exchanged messages for voters"
+                                                         : "DRD guessed the meaning of the messages from their fields");
     }
     if (!b || !step_dialect(s)->custom_quorums)
         return;
