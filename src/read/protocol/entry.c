@@ -11,7 +11,8 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define TEXT_LEAST 8 /* room for a little, and "..." */
+#define FIELDS_TEXT 4096 /* A table may show the end of a long command too. */
+#define TEXT_LEAST 8     /* room for a little, and "..." */
 
 static bool is_printable(uint8_t byte)
 {
@@ -66,13 +67,19 @@ void entry_content(struct raft_entry *entry, char type, const void *content, siz
 {
     entry->type = type;
     entry->digest = XXH3_64bits_withSeed(content, length, (uint64_t)(uint8_t)type);
+    entry_names_see(entry->digest, content, length);
+
     /* A command that is text stays as its author wrote it. Double quotes will enclose the whole command. */
+    char fields[FIELDS_TEXT];
     const size_t start = MIN(length, sizeof entry->text);
     const bool is_binary = plain_prefix_length(content, start) < start;
-    if (!is_binary || !fields_text(content, length, '\'', entry->text, sizeof entry->text))
-        entry_text(entry->text, sizeof entry->text, content, length);
+    if (is_binary && fields_text(content, length, '\'', fields, sizeof fields)) {
+        for (length = 0; fields[length]; length++) /* entry_text would print a text with other bytes in hexadecimal. */
+            fields[length] = is_printable((uint8_t)fields[length]) ? fields[length] : '?';
+        content = fields;
+    }
+    entry_text(entry->text, sizeof entry->text, content, length);
     entry_end(entry, content, length);
-    entry_names_see(entry->digest, content, length);
 }
 
 struct raft_entry *entries_make(uint64_t count)
