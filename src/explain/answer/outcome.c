@@ -82,14 +82,15 @@ static void parts_add(struct list *l, unsigned parts)
 }
 
 /* Empties the list. `last` stands before its last item. The result is to be freed. */
-static char *list_join(struct list *l, const char *last)
+static char *list_join(struct list *l, const char *joint, const char *last)
 {
     char *text = NULL;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
     for (size_t i = 0; i < l->count; i++) {
-        const char *joint = i + 1 == l->count ? last : ", ";
-        fprintf(out, "%s%s", i ? joint : "", l->item[i]);
+        if (i)
+            fputs(i + 1 == l->count ? last : joint, out);
+        fputs(l->item[i], out);
         free(l->item[i]);
     }
     fclose(out);
@@ -108,7 +109,7 @@ static char *nodes_text(const struct verdict *v, bool only_without_log)
             list_add(&names, xstrdup(verdict_short_name(v, v->model->node[*node].name)));
     }
     free(order);
-    char *text = list_join(&names, " and ");
+    char *text = list_join(&names, ", ", " and ");
     if (count <= NODES_NAMED)
         return text;
     free(text);
@@ -177,7 +178,7 @@ static void compared_print(const struct page *p)
     if (l.count) {
         size_t clusters;
         free(checked_clusters_sorted(v, &clusters));
-        char *what = list_join(&l, " and ");
+        char *what = list_join(&l, ", ", " and ");
         char *nodes = clusters > 1 ? xasprintf("%zu separate clusters", clusters) : nodes_text(v, false);
         list_add(&l, xasprintf("%s of %s", what, nodes));
         free(nodes);
@@ -189,7 +190,7 @@ static void compared_print(const struct page *p)
     else if (parts && v->record.evidence.states)
         list_add(&l, xstrdup("digests of the state machines"));
     count_add(&l, v->history.operations, "client operation");
-    char *text = list_join(&l, "; ");
+    char *text = list_join(&l, "; ", "; ");
     if (*text)
         row_print(p, p->style->strong, "compared", LABEL_COLUMNS, "%s", text);
     free(text);
@@ -223,7 +224,7 @@ static void unchecked_print(const struct page *p)
         if (verdict_gap(v, kind) && gap_name(v, kind))
             list_add(&l, xstrdup(gap_name(v, kind)));
     }
-    char *text = list_join(&l, ", ");
+    char *text = list_join(&l, ", ", ", ");
     if (*text)
         row_print(p, p->style->strong, "not checked", LABEL_COLUMNS, "%s", text);
     free(text);
@@ -272,6 +273,8 @@ static void next_print(const struct page *p)
     struct diagnostic d = {0};
     char run[PATH_MAX];
     text_shell_word(p->x->run, run, sizeof run);
+    if (*v->excerpts.doubt)
+        diagnostic_note(&d, NOTE_DETAIL, "%s", v->excerpts.doubt);
     diagnostic_add_probes(&d, v, p->x->run, v->model->nodes);
     if (is_unchecked(v))
         diagnostic_add_asides(&d, v);
