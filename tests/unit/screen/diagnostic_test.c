@@ -15,7 +15,7 @@ static void place_add(const char *file, unsigned line, const char *before, const
     text_copy(file, frame.file, sizeof frame.file);
     text_copy(before, x.line[0].text, EXCERPT_TEXT);
     text_copy(code, x.line[1].text, EXCERPT_TEXT);
-    x.line[1].value[x.line[1].values++] = (struct excerpt_value){"term", "3"};
+    x.line[1].value[x.line[1].values++] = (struct excerpt_value){.name = "term", .text = "3"};
     diagnostic_place(&d, &frame, &x, "%s", label);
 }
 
