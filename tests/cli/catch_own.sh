@@ -28,6 +28,7 @@ has "member.go:$(line VOTE)"
 has '^note: DRD guessed the fields of ledger.member'
 ! grep -q '^ALSO SEEN' out || wrong "names a second bug"
 has '^FAILED  *TestRivalsAgain, like TestRivals'
+"$drd" ls -n 1 | grep -q '  violated  ' || wrong "drd ls lacks the verdict of drd catch"
 [ "$(xmllint --xpath 'count(//testcase[failure])' catch.xml)" = 2 ] || wrong "catch.xml: $(cat catch.xml)"
 [ "$(grep -c '^error' out)" = 1 ] || wrong "more than one screen"
 # The screen was printed before the run was packed.

@@ -20,8 +20,8 @@ and more"
 
 expect 0 "$drd" ls
 [ "$(sed 's/ .*//' out | wc -l)" -eq 4 ] || wrong "not three runs"
-sed -n 2p out | grep -q '1 *0  ?  *echo three  *a slow disk$' || wrong "the latest run first, with its node, exit status and note"
-sed -n 3p out | grep -q '(nightly) .* 3  ?  *sh -c' || wrong "tag and exit status"
+sed -n 2p out | grep -q '1 *0  not explained  *echo three  *a slow disk$' || wrong "the latest run first, with its node, exit status and note"
+sed -n 3p out | grep -q '(nightly) .* 3  not explained  *sh -c' || wrong "tag and exit status"
 expect 0 "$drd" ls --sort command --reverse -n 1
 grep -q "sh -c" out || wrong "sorted by command"
 expect 0 "$drd" ls --grep NIGHT
@@ -55,6 +55,33 @@ same_word @~1 failed check
 same_word T05.drd violated violation
 same_word T13.drd rule rule
 expect 5 "$drd" ls --verdict fail
+
+# A search leaves the verdicts of the runs that it keeps. They end with a change of the probe file.
+verdicts() { "$drd" ls --json | jq -r '[.runs[].verdict // "none"] | unique | join(" ")'; }
+DRD_STORE=$scratch/searched
+expect 0 "$drd" record --runs 1 -- true
+expect 0 "$drd" ls
+has '^@passed .*  test passed  '
+[ "$(verdicts)" = none ] || wrong "a run that nobody checked has a verdict"
+DRD_STORE=$scratch/explored
+expect 1 "$drd" explore -j 1 --runs 1 -- sh -c 'echo FAIL: lost; exit 3'
+[ "$(verdicts)" = check ] || wrong "explore leaves $(verdicts)"
+echo '# another file' >drd.probes
+[ "$(verdicts)" = none ] || wrong "a verdict outlasts its probe file"
+rm drd.probes
+DRD_STORE=$scratch/shrunk
+expect 3 "$drd" simulate -- sh -c 'echo FAIL: lost; exit 3'
+expect 1 "$drd" verify @
+[ "$(verdicts)" = check ] || wrong "verify leaves $(verdicts)"
+expect 0 "$drd" shrink @
+[ "$(verdicts)" = check ] || wrong "shrink leaves $(verdicts)"
+
+# Triage leaves one for a run that is neither a pass nor a failure.
+expect 0 "$drd" record -o skipped.drd -- printf '=== RUN   TestA\n--- SKIP: TestA (0.00s)\nPASS\n'
+"$drd" triage skipped.drd >out 2>err || true
+has '^NOT JUDGED'
+expect 0 "$drd" ls --verdict broken skipped.drd
+has '  not judged  '
 
 # Files, where they lie; one that is damaged is a line, too.
 mkdir files

@@ -37,6 +37,11 @@ has '^operation write: put color = #[0-9a-f]* '
 has 'put color = #[0-9a-f]* (refused)'
 has 'It has 3[0-9]* of 505 operations'
 
+# A node that waits is killed long after its last event.
+expect 1 "$drd" simulate -o killed.drd -- sh -c 'DRD_NODE=n1 sleep 60 & sleep 20; kill -9 $!; wait; echo FAIL: late; exit 1'
+report killed.drd
+[ "$(data '.rows[] | select(.text == "ends after this event") | .time >= 20e9')" = true ] || wrong "the kill is too early"
+
 # A minute of building, and then three tests fail.
 cat >tests.sh <<'END'
 sleep 60

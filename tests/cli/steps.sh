@@ -20,6 +20,15 @@ expect 0 "$drd" log --node n3 --from n3@180 --to n3@200 T01.drd
 has '^n3@177 '
 lacks '^n[12]@|^n3@(136|201) '
 
+# One event has one row, and the first members are reported once.
+cp "$root/traces/T15.drd" "$root/traces/T20.drd" .
+for run in T20 T15; do
+    expect 0 "$drd" log $run.drd
+    [ -z "$(awk '$4 != "|" && rows[$1]++' out)" ] || wrong "an event of $run has two rows"
+    [ "$(grep -c 'has members' out)" -eq 1 ] || wrong "$run repeats its members"
+done
+has '^n3@359 .* starts: raftkv as follower, term 3, log ends at 2 \(term 2\)  <-- T15$'
+
 # Folding loses no step.
 expect 0 "$drd" log --node s2 T07.drd
 has '\[[0-9]+ times, last at '

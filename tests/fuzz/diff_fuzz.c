@@ -149,7 +149,7 @@ static void print_all(struct diff *d)
     struct json_writer j;
     FILE *out = fopen("/dev/null", "w");
     for (int side = 0; side < 2; side++)
-        v.name[side] = (struct diff_name){"run", "command", "", "", "complete", ""};
+        v.name[side] = (struct diff_name){"run", "command", "", "", "complete"};
     if (!out)
         return;
     diff_print(&v, out);

@@ -129,9 +129,10 @@ static const struct arrow {
     {"jvm", "trace"},
     {"watch", "jvm store trace"},
     {"jvm/agent", "jvm trace"},
-    {"views", "clients history fields log export report patch verify explore answer screen sections doc conclude cause "
-              "verdict why diff steps formats "
-              "raft code source probe tracer failure index protocol flow runner simulate replay record store trace"},
+    {"views",
+     "clients history fields log export report patch verify explore answer screen sections doc conclude cause "
+     "verdict why diff steps formats "
+     "raft code source probe tracer failure incident index protocol flow runner simulate replay record store trace"},
     {"page",
      "views report clients fields graph question steps answer describe screen sections doc conclude proof promise "
      "account hang fingerprint stall cause verdict why source autopsy incident failure diff history raft protocol flow "

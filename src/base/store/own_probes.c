@@ -111,14 +111,19 @@ static void run_or_project_find(struct store *s, struct own_probes *out)
     *out = project;
 }
 
+void own_probes_forget(void)
+{
+    free(chosen.text);
+    chosen = (struct own_probes){0};
+}
+
 void own_probes_inherit(struct store *s)
 {
     if (states_option_is_set(s))
         states_option_choose();
     if (chosen.text && !is_inherited)
         return;
-    free(chosen.text);
-    chosen = (struct own_probes){0};
+    own_probes_forget();
     run_or_project_find(s, &chosen);
     is_inherited = true;
 }

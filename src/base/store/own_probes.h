@@ -24,6 +24,7 @@ bool own_probes_choose(const char *path, struct drd_error *e);
 bool own_probes_is_chosen(void);
 /* Chooses the file that a run carries, unless one was chosen. For commands that make runs from a run. */
 void own_probes_inherit(struct store *s);
+void own_probes_forget(void); /* Each run then has its own file again. */
 
 /* The chosen file; else the one that the run carries; else the project's, which is looked for in the current directory
  * and above. The project's file also replaces its own earlier text, and a guess. `s` may be NULL. */

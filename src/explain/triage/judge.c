@@ -89,7 +89,7 @@ static void unreadable(struct triage_result *out, const char *path, struct drd_e
 {
     struct stat st;
     io_error_check(e);
-    *out->fingerprint = '\0';
+    *out->fingerprint = *out->word = '\0';
     out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
     out->has_error = e->exit_code == DRD_EXIT_CANNOT;
     broken_by(out, path, e);
@@ -366,6 +366,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     record_tell(j);
     if (c->verdict.outcome == RUN_UNCHECKED) {
         broken(out, verdict_unchecked(&c->verdict));
+        text_copy("not judged", out->word, sizeof out->word);
         return;
     }
     const bool is_failed_rule = c->kind == CONCLUSION_RULE && c->verdict.outcome == RUN_FAILED;

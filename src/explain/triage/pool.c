@@ -54,9 +54,12 @@ static void work(void *context, int place, void *result)
     judged->cached = judged->count > 0;
     if (!judged->cached)
         judged->count = s ? triage_judge_each(path, s, p->locate, judged->result) : 1;
+
+    /* Judging stores probed facts and stacks in the run, so both keys are read again. */
+    const bool is_new = !judged->cached && *judged->result->word && *key.content && triage_key_store(&key, s);
     store_close(s);
-    if (!judged->cached && judged->result->kind != TRIAGE_BROKEN && *key.content) {
-        triage_key_fast(&key, path); /* a stack that was read is kept in the run */
+    if (is_new) {
+        triage_key_fast(&key, path);
         triage_cache_put(p->cache, &key, judged->result, judged->count);
     }
     consulted_end();
@@ -163,6 +166,16 @@ bool triage_judge_all(struct triage *t, unsigned jobs, const char *cache, triage
         triage_cache_prune(cache, time(NULL), TRIAGE_CACHE_NAMES);
     free(p.item);
     return good;
+}
+
+void triage_cache_fill(char **path, size_t paths)
+{
+    char cache[PATH_MAX];
+    struct triage t = {0};
+    struct drd_error ignored = {0};
+    if (triage_cache_default(cache) && triage_collect(&t, path, paths, &ignored))
+        triage_judge_all(&t, 1, cache, NULL, NULL, &ignored);
+    triage_fini(&t);
 }
 
 bool triage_locate(struct triage *t, unsigned jobs, const char *cache, struct drd_error *e)

@@ -242,15 +242,13 @@ static void print_sum(const struct triage *t, const struct verdict_style *style,
     fputs(")\n", out);
     if (t->unseen)
         fprintf(out, "%zu passed, but Raft was not fully checked: drd explain lists what was not seen\n", t->unseen);
-    struct raft_seen seen = {0}, of_passes = {0};
-    for (const struct triage_run *r = t->run; r < t->run + t->runs; r++) {
-        raft_seen_add(&seen, &r->result.raft_seen);
+    struct raft_seen of_passes = {0};
+    for (const struct triage_run *r = t->run; r < t->run + t->runs; r++)
         if (run_outcome_of(r->result.kind) == RUN_PASSED)
             raft_seen_add(&of_passes, &r->result.raft_seen);
-    }
     if (of_passes.reach.nodes || *of_passes.problem)
         unseen_print(&of_passes, style->width, out);
-    verdict_guess_print(&seen, style->width, out);
+    verdict_guess_print(&of_passes, style->width, out); /* For a failure, drd explain says so. */
     print_lines(t, out);
     if (t->other_algorithm)
         fprintf(out, "%zu known fingerprint%s by another version of the algorithm and cannot be compared\n",

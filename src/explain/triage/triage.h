@@ -51,7 +51,7 @@ struct triage_shown {
 /* What is known of one run. If several of its tests failed, each has a result, and the first is that of the run. */
 struct triage_result {
     enum triage_kind kind;
-    char word[16];                        /* of drd ls; "" for a broken run */
+    char word[16];                        /* of drd ls; "" if the run could not be read */
     char fingerprint[TRIAGE_FINGERPRINT]; /* "2:0917eb-T01"; "" for a run that is healthy or broken */
     char fingerprint_text[256];           /* what it is made of */
     char second[TRIAGE_FINGERPRINT];      /* an alias that a known line should have too (verdict.h); "" none */
@@ -241,6 +241,8 @@ size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *
 typedef void (*triage_progress)(void *context, uint64_t done, uint64_t total); /* may be NULL */
 bool triage_judge_all(struct triage *t, unsigned jobs, const char *cache, triage_progress progress, void *context,
                       struct drd_error *e);
+/* Leaves the verdicts of these runs in the default cache, for drd ls. A failure only costs the verdict. */
+void triage_cache_fill(char **path, size_t paths);
 /* The smallest run of each group once more, to say where in the program it was. */
 bool triage_locate(struct triage *t, unsigned jobs, const char *cache, struct drd_error *e);
 

@@ -257,10 +257,10 @@ static bool place_bind(struct nodes *n, struct program *program, struct bound_pl
     if (p->sites.count || block->is_optional)
         return true;
     if (problem)
-        return error_set(e, DRD_EXIT_CANNOT, "%s:%u does not fit: %.*s is inlined, %s", b->file->name, block->line,
-                         (int)place_name_length(block->form[0]), block->form[0], problem);
-    return error_set(e, DRD_EXIT_CANNOT, "%s:%u does not fit: the program has no %.150s%s", b->file->name, block->line,
-                     block->form[0], program->go || program->objects ? "" : ", or lacks debug information");
+        return misfit_set(e, b->file, block->line, "does not fit: %.*s is inlined, %s",
+                          (int)place_name_length(block->form[0]), block->form[0], problem);
+    return misfit_set(e, b->file, block->line, "does not fit: the program has no %.150s%s", block->form[0],
+                      program->go || program->objects ? "" : ", or lacks debug information");
 }
 
 /* ---- the type of a node ---- */
@@ -297,8 +297,8 @@ static bool go_type_find(struct binding *b, struct program *program, struct drd_
 {
     b->node_type = type_of_go_name(&program->types, b->file->node_type, b->package);
     return (b->node_type && b->node_type->kind == TYPE_POINTER && b->node_type->element) ||
-           error_set(e, DRD_EXIT_CANNOT, "%s:%u does not fit: the program has no pointer type %.80s", b->file->name,
-                     b->file->node.line, b->file->node_type);
+           misfit_set(e, b->file, b->file->node.line, "does not fit: the program has no pointer type %.80s",
+                      b->file->node_type);
 }
 
 /* ---- the dry run ---- */
@@ -384,8 +384,8 @@ static bool global_bind(struct nodes *n, struct program *program, struct drd_err
     }
     if (program->go)
         return error_set(e, DRD_EXIT_CANNOT, "%s: a probe file for Go needs a place", f->name);
-    return error_set(e, DRD_EXIT_CANNOT, "%s:%u does not fit: the program has no global %.80s%s", f->name, f->node.line,
-                     f->node_name, program->objects ? "" : ", or lacks debug information");
+    return misfit_set(e, f, f->node.line, "does not fit: the program has no global %.80s%s", f->node_name,
+                      program->objects ? "" : ", or lacks debug information");
 }
 
 static bool has_node_type(const struct probe_file *f, struct program *program)

@@ -61,6 +61,9 @@ bool statement_is_active(const struct nodes *n, enum probe_mode mode, const stru
 bool place_execute(struct action *a, const struct bound_place *p);
 bool statements_execute(struct action *a, const struct probe_block *block); /* for the life at hand */
 bool action_failed(const struct action *a, unsigned line, const char *what, struct drd_error *e);
+/* Sets an error about this line of the file, and returns false. */
+__attribute__((format(printf, 4, 5))) bool misfit_set(struct drd_error *e, const struct probe_file *file, unsigned line,
+                                                      const char *format, ...);
 
 /* batches.c: gives the life at hand its `batch` and `group_name`. `origin` owned the storage that it has a copy of, and
  * may be NULL. */

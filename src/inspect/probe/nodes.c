@@ -15,6 +15,7 @@
 #include "probe/strays.h"
 #include "probe/table.h"
 #include "protocol/facts.h"
+#include "store/own_probes.h"
 #include "tracer/queue.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -312,12 +313,25 @@ void action_init(struct action *a, struct nodes *n, struct hit *h)
     *a = (struct action){n, b->file, b->node_type, b->mode, h, .scope = {name_find, a}, .disabled = b->disabled};
 }
 
+bool misfit_set(struct drd_error *e, const struct probe_file *file, unsigned line, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    char *what = xvasprintf(format, arguments);
+    va_end(arguments);
+    if (text_is(file->name, OWN_PROBES_GUESS)) /* The user has not seen its lines. */
+        error_set(e, DRD_EXIT_CANNOT, "DRD's guess of the node's fields %s", what);
+    else
+        error_set(e, DRD_EXIT_CANNOT, "%s:%u %s", file->name, line, what);
+    free(what);
+    return false;
+}
+
 bool action_failed(const struct action *a, unsigned line, const char *what, struct drd_error *e)
 {
     char problem[300];
     problem_text(a->hit->reader, problem, sizeof problem);
-    return error_set(e, DRD_EXIT_CANNOT, "%s:%u %s: %s", a->file->name, a->failed ? a->failed->line : line, what,
-                     problem);
+    return misfit_set(e, a->file, a->failed ? a->failed->line : line, "%s: %s", what, problem);
 }
 
 static bool is_called_from(const struct binding *b, const struct bound_place *p, struct hit *h)

@@ -140,7 +140,7 @@ struct diff_style {
     const char *strong, *bad, *good, *warn, *faint, *plain; /* escape sequences, or "" */
 };
 struct diff_name { /* of a run, for the head */
-    const char *run, *command, *started, *version, *state, *status;
+    const char *run, *command, *started, *version, *state;
 };
 struct diff_view {
     struct diff *diff;

@@ -27,16 +27,13 @@ static void print_head(const struct diff_view *v, FILE *out)
 {
     char count[TEXT_MAX];
     for (int side = 0; side < 2; side++) {
-        const struct diff_name *n = &v->name[side];
-        fprintf(out, "%s%c%s  %s: %.60s%s%s, drd %s, %zu nodes, %s Raft messages, %s%s%s\n", v->style.strong, 'A' + side,
-                v->style.plain,
-                n->run, n->command, *n->started ? ", " : "", n->started, n->version, raft_nodes(v->diff->run[side]),
-                text_count(v->diff->run[side]->raft_messages, count, sizeof count), n->state, *n->status ? ", status " : "",
-                n->status);
+        const struct diff_run *r = v->diff->run[side];
+        fprintf(out, "%s%c%s  %s: %zu nodes, %s Raft messages\n", v->style.strong, 'A' + side, v->style.plain,
+                v->name[side].run, raft_nodes(r), text_count(r->raft_messages, count, sizeof count));
     }
 }
 
-static void print_counts(const struct diff_view *v, FILE *out)
+static void print_counts(const struct diff_view *v, bool lists_all, FILE *out)
 {
     const struct diff *d = v->diff;
     uint64_t rest = d->rest.missing + d->rest.extra + d->rest.changed;
@@ -44,7 +41,7 @@ static void print_counts(const struct diff_view *v, FILE *out)
     fprintf(out, "%sALL%s    %" PRIu64 " missing in B, %" PRIu64 " extra in B, %" PRIu64 " changed; %s equal",
             v->style.strong, v->style.plain,
             d->matter.missing, d->matter.extra, d->matter.changed, text_count(d->same, same, sizeof same));
-    if (rest)
+    if (rest && lists_all)
         fprintf(out, "; %" PRIu64 " unimportant", rest);
     fputc('\n', out);
 }
@@ -80,9 +77,7 @@ static bool print_line(struct printer *p, int side, char sign, const struct diff
     p->left--;
     diff_run_event_name(v->diff->run[side], event, event->sequence, name, sizeof name);
     diff_words(v->diff->run[side], event, item->step, item->step + (uint32_t)(to - from - 1), words, sizeof words);
-    fprintf(p->out, "  %s%c %-14s %6" PRIu32 ".%" PRIu32 " ms  %s%s\n", color, sign, name, event->time / 10,
-            event->time % 10, words,
-            v->style.plain);
+    fprintf(p->out, "  %s%c %-14s  %s%s\n", color, sign, name, words, v->style.plain);
     return true;
 }
 
@@ -191,7 +186,7 @@ void diff_print(const struct diff_view *v, FILE *out)
         return;
     print_head(v, out);
     const size_t inputs = diff_print_inputs(v, out);
-    print_counts(v, out);
+    print_counts(v, !v->lines, out);
     /* head, counts, the logs and a last word */
     size_t taken = 2 + inputs + 1 + (v->omits_logs ? 0 : LOG_ROWS) + 7;
     if (v->lines)
@@ -218,5 +213,5 @@ void diff_print_stat(const struct diff_view *v, FILE *out)
         fprintf(out, " %-40s | %6zu -%s %6zu +%s\n", lane->title, count[0], "", count[1],
                 lane->matters ? "" : "  (unimportant)");
     }
-    print_counts(v, out);
+    print_counts(v, true, out);
 }

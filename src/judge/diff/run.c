@@ -175,6 +175,7 @@ struct diff_event *gather_emit(const struct gather *at, enum diff_kind kind, uin
     event->order = r->facts;
     event->skipped = r->skipped;
     event->step = kind != DIFF_EXIT && steps_owner(r->steps) ? steps_owner(r->steps)->order : 0;
+    event->is_at_start = steps_owner_is_start(r->steps);
     if (kind == DIFF_SNAPSHOT)
         at->node->life.snapshot_step = event->step;
     if (at->fact->kind == RAFT_FACT_REWRITTEN && at->fact->index == at->node->base) /* It completes that step. */

@@ -112,7 +112,9 @@ static void raft_words(const struct diff_run *r, const struct diff_event *event,
     case DIFF_CANDIDATE: snprintf(out, size, "becomes candidate of term %" PRIu64, event->term); break;
     case DIFF_LEADER: snprintf(out, size, "leads term %" PRIu64, event->term); break;
     case DIFF_FOLLOWER: snprintf(out, size, "becomes follower in term %" PRIu64, event->term); break;
-    case DIFF_VOTE: snprintf(out, size, "votes for %s in term %" PRIu64, peer, event->term); break;
+    case DIFF_VOTE:
+        snprintf(out, size, "%s for %s in term %" PRIu64, event->is_at_start ? "starts with its vote" : "votes", peer, event->term);
+        break;
     case DIFF_REFUSAL:
         snprintf(out, size, "refuses its vote to %s in term %" PRIu64 "%s", peer, event->term,
                  event->last ? ", and answers with an older term" : "");

@@ -84,7 +84,8 @@ static bool is_replication(enum raft_type type)
 static bool starts_election(const struct raft_step *step)
 {
     const bool asks_pre_votes = step->sents && step->sent->type == RAFT_REQUEST_VOTE && step->sent->pre_vote;
-    return step->kind == STEP_TIMER && (HAS(step->changes, CANDIDATE) || asks_pre_votes);
+    const bool is_late = asks_pre_votes && step->after.role == RAFT_VIEW_IS_LEADER; /* It has won meanwhile. */
+    return step->kind == STEP_TIMER && (HAS(step->changes, CANDIDATE) || (asks_pre_votes && !is_late));
 }
 
 /* A leader sends heartbeats, repeats entries, or finds that it has lost its quorum. */

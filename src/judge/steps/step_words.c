@@ -116,7 +116,7 @@ static void append_entries_add(char *out, const struct step_message *m)
             add(out, " (commit %" PRIu64 ")", m->commit);
         return;
     }
-    add(out, m->entries ? "AppendEntries" : "empty AppendEntries");
+    add(out, m->entries || m->is_uncounted ? "AppendEntries" : "empty AppendEntries");
     if (m->entries)
         range_add(out, m->prev_index + 1, m->prev_index + m->entries);
     add(out, " after %" PRIu64 " (term %" PRIu64 ")", m->prev_index, m->prev_term);
@@ -252,7 +252,9 @@ static void changes_add(char *out, const struct step_names *n, const struct raft
     }
     if ((HAS(step, TRUNCATE) || HAS(step, APPEND)) && step->after.is_log_inferred)
         add(out, " (inferred)");
-    if (HAS(step, MEMBERS) && *step->members)
+    if (step_only_repeats_members(step))
+        add(out, "; has the known members");
+    if (*step->members)
         add(out, "; has members %s", step_members_text(n, step->node, step->members, members));
     if (HAS(step, MEMBERS) && step->before.is_non_voter != step->after.is_non_voter)
         add(out, "; %s a %s", step->before.term ? "becomes" : "is", step_role_text(&step->after));

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "protocol/transit.h"
 #include "steps/step_cause.h"
 #include "steps/step_state.h"
@@ -27,6 +28,10 @@ struct stepper {
     bool has_sample;  /* It has shown its term, or what probes read after the term. */
     uint64_t latest;  /* the number of its latest step; 0: none */
     uint64_t in_hand; /* the step that got its latest fact */
+    struct known_members {
+        uint64_t latest;   /* as in step_life, but it outlasts a restart */
+        uint64_t reported; /* its first members, if a step has reported them */
+    } members;
 };
 
 struct sending {
@@ -43,6 +48,8 @@ struct steps {
     uint64_t begun, finished; /* Steps are numbered from 1. */
     struct transit flying;    /* to struct sending */
     struct step_at owner;
+    bool is_owner_start;
+    bool counts_entries; /* A probe or a mark has reported a message with entries. */
     struct step_timers timers;
 };
 
@@ -55,6 +62,7 @@ struct arrival {
     struct step_state before;
     unsigned changes;
     bool reads_messages;
+    bool is_uncounted; /* as step_message has it */
     const struct raft_model *model;
 };
 
@@ -222,7 +230,8 @@ static void message_take(struct step_message *to, const struct arrival *a)
                                 .entries = m->entries,
                                 .success = m->success,
                                 .pre_vote = m->pre_vote,
-                                .commit_only = m->commit_only};
+                                .commit_only = m->commit_only,
+                                .is_uncounted = a->is_uncounted};
     memcpy(to->name, m->name, sizeof to->name);
     memcpy(to->peer, a->fact->kind == RAFT_FACT_SENT ? m->to : m->from, sizeof to->peer);
     memcpy(to->text, m->entries && m->entry ? m->entry->text : m->client.key, sizeof to->text);
@@ -302,9 +311,29 @@ static void changes_add(struct raft_step *step, const struct arrival *a)
         entry_update(step, a);
     if (a->changes & STEP_CHANGE(RAFT_VIEW_TRUNCATE))
         step->kept = a->fact->kind == RAFT_FACT_APPEND ? a->fact->entry.index - 1 : a->model_node->last;
+}
+
+/* A node's members are news if they have changed. Its first members are news unless another node began with them. */
+static bool members_are_news(const struct steps *s, const struct stepper *n)
+{
+    if (n->members.latest)
+        return n->members.latest != n->life.members;
+    for (const struct stepper *other = s->node; other < s->node + s->nodes; other++) {
+        if (other->members.reported == n->life.members)
+            return false;
+    }
+    return true;
+}
+
+static void members_add(struct steps *s, struct raft_step *step, const struct arrival *a)
+{
+    struct stepper *n = &s->node[a->node];
     const struct raft_members *view = members_at(&a->model_node->book, UINT64_MAX);
-    if (view && a->changes & STEP_CHANGE(RAFT_VIEW_MEMBERS) && a->fact->kind != RAFT_FACT_ROLE)
-        text_copy(view->text, step->members, sizeof step->members);
+    if (!view || !(a->changes & STEP_CHANGE(RAFT_VIEW_MEMBERS)) || !members_are_news(s, n))
+        return;
+    text_copy(view->text, step->members, sizeof step->members);
+    if (!n->members.latest)
+        n->members.reported = n->life.members;
 }
 
 static bool is_store_failure(const struct raft_fact *f)
@@ -321,10 +350,12 @@ static void fact_add(struct steps *s, uint64_t number, const struct arrival *a)
         receipt_add(s, o, a);
     if (a->fact->kind == RAFT_FACT_SENT)
         sending_add(s, step, a);
-    if (is_store_failure(a->fact))
+    if (is_store_failure(a->fact)) {
         *(a->fact->kind == RAFT_FACT_REFUSED ? &step->refused : &step->missing) = a->fact->index;
-    else if (step->kind != STEP_START && !a->fact->loaded)
+    } else if (step->kind != STEP_START && !a->fact->loaded) {
         changes_add(step, a);
+        members_add(s, step, a);
+    }
     if (a->changes || number == n->latest)
         step->after = n->life.state;
     if (step->kind == STEP_OTHER)
@@ -332,6 +363,7 @@ static void fact_add(struct steps *s, uint64_t number, const struct arrival *a)
     step->end = a->at;
     n->in_hand = number;
     s->owner = step->at;
+    s->is_owner_start = step->kind == STEP_START;
 }
 
 /* ---- the observer ---- */
@@ -395,7 +427,11 @@ static void fact_see(void *context, const struct raft_observation *seen)
     const bool is_reborn = f->kind == RAFT_FACT_START && n->life.state.is_stopped;
     const bool is_new_life = n->incarnation != model_node->incarnation || is_reborn;
     if (is_new_life)
-        *n = (struct stepper){.incarnation = model_node->incarnation};
+        *n = (struct stepper){.incarnation = model_node->incarnation, .members = n->members};
+
+    /* A probe file need not name the entries of a message. Only a message with entries shows that it does. */
+    const bool is_reported = f->message && (fact_is_probed(f) || text_is(f->protocol, "mark"));
+    s->counts_entries |= is_reported && f->message->type == RAFT_APPEND_ENTRIES && f->message->entries;
 
     const struct step_at at = {f->process, f->part, f->thread, f->sequence, f->time, seen->model->facts};
     struct arrival a = {f,
@@ -404,6 +440,7 @@ static void fact_see(void *context, const struct raft_observation *seen)
                         at,
                         n->life.state,
                         .reads_messages = seen->model->messages != 0,
+                        .is_uncounted = is_reported && !s->counts_entries,
                         .model = seen->model};
     uint64_t number = f->kind == RAFT_FACT_SENT ? answer_pair(s, &a) : 0;
     a.changes = step_life_update(&n->life, model_node, f);
@@ -411,6 +448,7 @@ static void fact_see(void *context, const struct raft_observation *seen)
         number = step_choose(s, &a, is_new_life);
     if (number)
         fact_add(s, number, &a);
+    n->members.latest = n->life.members ?: n->members.latest;
     if (s->fn)
         step_timers_fact(&s->timers, seen, number ? &open_find(s, number)->step : NULL, a.changes, &n->life.state);
     n->has_sample |= f->kind == RAFT_FACT_TERM || f->kind == RAFT_FACT_COMMIT || f->kind == RAFT_FACT_CONFIGURATION;
@@ -470,6 +508,11 @@ const struct step_at *steps_owner(const struct steps *s)
     return s->owner.process ? &s->owner : NULL;
 }
 
+bool steps_owner_is_start(const struct steps *s)
+{
+    return s->owner.process && s->is_owner_start;
+}
+
 const struct step_at *steps_around(const struct steps *s, const struct raft_observation *seen)
 {
     if (steps_owner(s) || (size_t)seen->node >= s->nodes || seen->fact->kind >= RAFT_FACT_START)
@@ -505,6 +548,13 @@ bool steps_read(struct store *store, const struct raft_model *finished, step_fn 
 bool step_has_timer(const struct raft_step *step)
 {
     return step->timer.kind == STEP_TIMER_ELECTION || step->timer.kind == STEP_TIMER_LEADER;
+}
+
+bool step_only_repeats_members(const struct raft_step *step)
+{
+    const bool has_other_news = step->kind != STEP_OTHER || step->sents || step->refused || step->missing;
+    const bool has_member_news = *step->members || step->before.is_non_voter != step->after.is_non_voter;
+    return step->changes == STEP_CHANGE(RAFT_VIEW_MEMBERS) && !has_other_news && !has_member_news;
 }
 
 bool step_has_change(const struct raft_step *step)

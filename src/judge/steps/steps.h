@@ -29,6 +29,7 @@ struct step_message {
     size_t entries;
     char text[48]; /* of its first entry, or the key of a request */
     bool success, pre_vote, commit_only;
+    bool is_uncounted; /* It may carry entries, although `entries` is 0. */
 };
 
 struct step_state {
@@ -104,7 +105,7 @@ struct raft_step {
     uint64_t kept;                          /* with RAFT_VIEW_TRUNCATE: the last index that stayed */
     uint64_t refused, missing;              /* the first index that its store refused, or lacked; 0: none */
     struct raft_entry entry;                /* the first that it appended, without `members` */
-    char members[128];                      /* with RAFT_VIEW_MEMBERS, as in RAFT_FACT_CONFIGURATION */
+    char members[128];                      /* as in RAFT_FACT_CONFIGURATION; "" if they are no news */
 
     struct step_message sent[STEP_SENT_MAX];
     size_t sents;
@@ -124,6 +125,7 @@ void steps_finish(struct steps *s);         /* after the last fact */
  * hand has joined. That is NULL if the fact shows nothing new. */
 struct step_state steps_state(const struct steps *s, int node);
 const struct step_at *steps_owner(const struct steps *s);
+bool steps_owner_is_start(const struct steps *s);
 /* The same, but a fact that shows nothing new, such as a mark that repeats a write, is in the step that its node has
  * just worked on. */
 const struct step_at *steps_around(const struct steps *s, const struct raft_observation *seen);
@@ -133,6 +135,8 @@ bool steps_read(struct store *store, const struct raft_model *finished, step_fn 
 
 /* Whether the step changed the node's role, term, vote, log, members or one of its indexes. */
 bool step_has_change(const struct raft_step *step);
+/* Whether the step only showed members that were known already. */
+bool step_only_repeats_members(const struct raft_step *step);
 /* Whether `timer` describes the cause of the step. */
 bool step_has_timer(const struct raft_step *step);
 

@@ -46,7 +46,7 @@ struct side {
     struct conclusion conclusion;
     char node[RAFT_NODE_NAME]; /* "" the whole run */
     char id[REFS_ID + 1];
-    char command[128], started[64], version[VERSION_SIZE], state[32], status[16];
+    char command[128], started[64], version[VERSION_SIZE], state[32];
 };
 
 static void fact(const struct side *s, const char *key, char *out, size_t size)
@@ -89,7 +89,6 @@ static bool side_open(struct side *s, const char *word, struct drd_error *e)
     fact(s, "started", s->started, sizeof s->started);
     fact(s, "drd_version", s->version, sizeof s->version);
     fact(s, "state", s->state, sizeof s->state);
-    fact(s, "exit_status", s->status, sizeof s->status);
     return check_state(s, e);
 }
 
@@ -231,7 +230,6 @@ static void name_side(struct side *s, struct diff_name *out)
         .started = s->started,
         .version = s->version,
         .state = s->state,
-        .status = s->status,
     };
 }
 

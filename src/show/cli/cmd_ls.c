@@ -44,7 +44,7 @@ struct listed_run {
     const char *path, *name;
     char *command, *notes, *tags; /* "" for none; tags separated by ", " */
     char *typed;                  /* the command as the user knows it */
-    const char *verdict;          /* a word of static storage; "?": nobody asked */
+    const char *verdict;          /* a word of static storage; "?": no current verdict is known */
     char word[16];                /* the verdict as drd explain words it; "": the same */
     char fingerprint[TRIAGE_FINGERPRINT];
     char started[40];     /* RFC 3339 */
@@ -177,7 +177,9 @@ static void run_look(struct listed_run *r, const char *directory)
 
 static const char *word_of(const struct listed_run *r)
 {
-    return *r->word ? r->word : r->verdict;
+    if (!text_is(r->verdict, "?"))
+        return *r->word ? r->word : r->verdict;
+    return text_is(r->name, PASSED_NAME) ? "test passed" : "not explained";
 }
 
 /* --verdict takes the value in JSON, the text in the table, or the first word of that text. */
@@ -400,7 +402,8 @@ const struct drd_command cmd_ls = {
     .flags = CMD_PAGER | CMD_JSON,
     .options = options,
     .help = "Lists the runs in .drd/, latest first, or the runs in the given files and\n"
-            "directories. VERDICT is the last result of drd explain or drd triage, or ? if\n"
-            "neither has read the run. NODES is ? if no node is known.\n",
+            "directories. VERDICT is the result of drd explain, drd triage or a search, and\n"
+            "'not explained' if the run has no current result. NODES is ? if no node is\n"
+            "known.\n",
     .run = run_ls,
 };

@@ -343,6 +343,10 @@ static int run_shrink(struct cmd_context *c)
     if (good)
         typed_run_check_secrets(path, cmd_warn_text);
     good = good && shrink_in(c, &from, target.path, scratch);
+    if (good) {
+        cmd_judged_add(path);
+        cmd_judged_add(target.path);
+    }
     if (*scratch)
         rmdir(scratch);
     shrink_origin_fini(&from);

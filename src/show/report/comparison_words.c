@@ -88,7 +88,7 @@ char *comparison_commit_text(const struct comparison *c)
     if (*a && *b && diff_setup_commits_differ(&c->setup))
         return xasprintf("A ran at commit %s, and B at commit %s.", a, b);
     if (*a && *b)
-        return xasprintf("Both ran at commit %s.", a);
+        return c->setup.builds == DIFF_BUILDS_SAME ? NULL : xasprintf("Both ran at commit %s.", a);
     return *a || *b ? xasprintf("%c ran at commit %s.", *a ? 'A' : 'B', *a ? a : b) : NULL;
 }
 
@@ -103,9 +103,13 @@ char *comparison_plan_text(const struct comparison *c, int side)
     FILE *out = xopen_memstream(&text, &size);
     fprintf(out, "Only %c's plan has", 'A' + side);
     if (count > PLAN_STEPS_SHOWN)
-        fprintf(out, " %zu steps", count);
-    for (size_t i = 0; i < MIN(count, PLAN_STEPS_SHOWN); i++)
-        fprintf(out, "%c %s", i ? ';' : ':', c->setup.step[side][i]);
+        fprintf(out, " %zu lines", count);
+    for (size_t i = 0; i < MIN(count, PLAN_STEPS_SHOWN); i++) {
+        const char *line = c->setup.step[side][i];
+        fprintf(out, "%c %s", i ? ';' : ':', line);
+        if (text_starts(line, "calm ")) /* Only drd shrink writes this line, so the user does not know it. */
+            fputs(" (no message is late between these seconds)", out);
+    }
     fputs(count > PLAN_STEPS_SHOWN ? "; ..." : "", out);
     fclose(out);
     return text;

@@ -137,7 +137,7 @@ static void step_print(const struct diff_screen *s, int side, bool with_states, 
         free(sequel);
         return; /* The state after the step alone would contradict this row. */
     }
-    if (!with_states)
+    if (!with_states || step->kind == STEP_START) /* The words of a start are its state. */
         return;
 
     char after[STEP_TEXT_SIZE];

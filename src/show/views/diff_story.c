@@ -36,7 +36,6 @@ struct story {
     const struct compared_run *run;
     bool *is_shown; /* by node */
     bool has_other_clusters;
-    const struct diff_event **exit; /* by node: its latest */
     struct chapter *chapter;
     size_t chapters;
     char **row;
@@ -108,12 +107,7 @@ static void incident_add(struct story *s, const struct diff_event *event)
     const struct diff_run *r = &s->run->events;
     const char *node = diff_run_name(r, event->node);
     char words[STEP_TEXT_SIZE];
-    if (event->kind == DIFF_EXIT) { /* An exit without a restart is usually the test's teardown. */
-        s->exit[event->node] = event;
-    } else if (event->kind == DIFF_START && event->index > 1) {
-        if (s->exit[event->node])
-            chapter_add(s, CHAPTER_INCIDENT, s->exit[event->node]->time, xasprintf("%s goes down", node));
-        s->exit[event->node] = NULL;
+    if (event->kind == DIFF_START && event->index > 1) {
         chapter_add(s, CHAPTER_INCIDENT, event->time, xasprintf("%s restarts", node));
     } else if (event->kind == DIFF_TRUNCATE && !event->flags) {
         chapter_add(s, CHAPTER_INCIDENT, event->time,
@@ -130,7 +124,6 @@ static void events_add(struct story *s)
 {
     const struct diff_run *r = &s->run->events;
     struct reign *reign = xcalloc(r->nodes, sizeof *reign);
-    s->exit = xcalloc(r->nodes, sizeof(struct diff_event *));
     for (size_t i = 0; i < r->events; i++) {
         if (i % DIFF_STRIDE == 0)
             diff_run_drop(r);
@@ -142,7 +135,6 @@ static void events_add(struct story *s)
     for (size_t i = 0; i < r->nodes; i++)
         reign_end(s, &reign[i]);
     free(reign);
-    free(s->exit);
 }
 
 static uint64_t witness_time(const struct story *s, const struct raft_witness *w)
@@ -248,7 +240,7 @@ static void rows_make(struct story *s, size_t rows)
     for (const struct chapter *c = s->chapter; kept && c < s->chapter + kept; c++)
         rows_add(s, c, c == s->chapter || c->kind != CHAPTER_RULE || c[-1].kind != CHAPTER_RULE);
     if (kept < s->chapters)
-        *ARRAY_ADD(s->row, s->rows) = xasprintf("(%zu more: see drd log)", s->chapters - kept);
+        *ARRAY_ADD(s->row, s->rows) = xasprintf("(drd log has %zu more of these)", s->chapters - kept);
     if (!s->chapters)
         *ARRAY_ADD(s->row, s->rows) = xstrdup("no leader was seen");
     if (names_property)

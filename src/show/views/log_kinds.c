@@ -40,6 +40,8 @@ unsigned log_kinds_of(const struct raft_step *step)
     unsigned kinds = LOG_KIND_STEP | of_step[step->kind];
     for (size_t i = 0; i < sizeof of_change / sizeof *of_change; i++)
         kinds |= step->changes & STEP_CHANGE(i) ? of_change[i] : 0;
+    if (!*step->members && step->before.is_non_voter == step->after.is_non_voter) /* They are no news. */
+        kinds &= ~LOG_KIND(MEMBERS);
     for (size_t i = 0; i < step->sents; i++)
         kinds |= sent_kinds(&step->sent[i]);
     if (step->after.term != step->before.term)

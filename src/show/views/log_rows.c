@@ -93,8 +93,29 @@ static bool row_fold(struct log_rows *all, struct log_row *row)
     return false;
 }
 
+/* One event may show two steps, such as a change that a probe sampled and the message that the node read next. True:
+ * the previous row has taken this one. */
+static bool row_join(struct log_rows *all, struct log_row *row)
+{
+    struct log_row *last = all->count ? &all->row[all->count - 1] : NULL;
+    const bool are_steps = last && last->is_step && row->is_step;
+    if (!are_steps || last->repeats || last->stands_for_others || !text_is(last->name, row->name))
+        return false;
+
+    char *text = xasprintf("%s; %s", last->text, row->text);
+    free(last->text);
+    last->text = text;
+    last->is_landmark |= row->is_landmark;
+    if (!row->shape) /* It must not fold away with the previous row. */
+        map_free(&all->shapes);
+    row_fini(row);
+    return true;
+}
+
 void log_rows_add(struct log_rows *all, struct log_row row)
 {
+    if (row_join(all, &row))
+        return;
     if (row.is_landmark || !all->shapes.count || all->count == PERIOD_MAX)
         period_print(all);
     if (row.shape && row_fold(all, &row))

@@ -25,6 +25,7 @@ struct log_row {
     uint64_t shape; /* equal for rows that differ only in their numbers; 0: the row never folds */
     size_t preface; /* Rows are equal if their texts are equal after this many bytes, which describe a timer. */
     bool is_landmark;
+    bool is_step;  /* It may join the row of another step in its event. */
     bool is_state; /* A repeat shows the same state again, so it is not counted. */
 
     uint64_t repeats, until; /* the rows that it stands for, and the time of the last */

@@ -1,7 +1,9 @@
 #include "views/log_story.h"
 
 #include <stdlib.h>
+#include <sys/wait.h>
 
+#include "incident/incident.h"
 #include "log/words.h"
 #include "protocol/fact_words.h"
 #include "protocol/probed.h"
@@ -26,6 +28,11 @@ struct waiting_row {
     struct log_item item; /* for a listener */
 };
 
+struct ending {
+    const struct store_process *process;
+    uint64_t time; /* of its last event, or of the later signal that killed it */
+};
+
 struct teller {
     const struct log_story *story;
     const struct run_view *run;
@@ -41,7 +48,7 @@ struct teller {
     bool *is_node;    /* as run_view.process */
     bool *is_child;   /* likewise: it only inherited the name of a node, so its start and exit are not the node's */
     bool *is_running; /* likewise: the pass is between its first and its last event */
-    const struct store_process **ending; /* by the time of their ends */
+    struct ending *ending; /* by their times */
     size_t endings, ended;
 
     uint64_t order;
@@ -170,6 +177,8 @@ static bool says_nothing_new(const struct teller *t, const struct raft_step *ste
         return !step->after.term && !raft_shared_is(&t->names->model->shared, step->at.process);
     if (map_get(&t->in_chain, step->at.order))
         return false;
+    if (step_only_repeats_members(step))
+        return true;
     return folds(t) && log_is_plain_receipt(step) && is_selected(t, step->sent_at.process, step->sender);
 }
 
@@ -193,13 +202,30 @@ static size_t group_label_write(const struct teller *t, int node, char out[GROUP
     return (size_t)snprintf(out, GROUP_LABEL, "[group %u] ", (unsigned)c->named_group);
 }
 
+/* A process starts with a state in one event, so the step replaces the row of that start. Returns the row's text,
+ * which the caller frees, or NULL. */
+static char *start_row_take(struct teller *t, const struct raft_step *step)
+{
+    if (step->kind != STEP_START || !step->after.term || t->story->json || t->story->grep)
+        return NULL;
+    for (size_t i = t->first_waiting; i < t->waitings; i++) {
+        const struct waiting_row w = t->waiting[i];
+        if (w.item.kind != LOG_ITEM_START || w.order + 1 != step->at.order || w.item.at.process != step->at.process)
+            continue;
+        memmove(&t->waiting[i], &t->waiting[i + 1], (--t->waitings - i) * sizeof w);
+        free(w.row.name);
+        return w.row.text;
+    }
+    return NULL;
+}
+
 static void step_see(void *context, const struct raft_step *step)
 {
     struct teller *t = context;
     const struct log_story *s = t->story;
     const bool is_in_range = step->at.order >= t->first_order && step->at.order <= t->last_order;
-    char text[GROUP_LABEL + STEP_TEXT_SIZE + 16];
-    waiting_release(t, step->at.order);
+    char text[GROUP_LABEL + STEP_TEXT_SIZE + 16], state[STEP_TEXT_SIZE];
+    waiting_release(t, step->at.order - 1); /* The row of the step's own event waits for start_row_take. */
     if (!is_in_range || !is_wanted(s, log_kinds_of(step), step->at.time) ||
         (size_t)step->node >= t->names->model->nodes)
         return;
@@ -207,7 +233,14 @@ static void step_see(void *context, const struct raft_step *step)
         return;
 
     const size_t label = group_label_write(t, step->node, text);
-    const size_t length = label + strlen(step_story_text(t->names, step, text + label));
+    char *start = start_row_take(t, step);
+    waiting_release(t, step->at.order);
+    if (start)
+        snprintf(text + label, STEP_TEXT_SIZE, "%s as %s", start, step_state_text(&step->after, state));
+    else
+        step_story_text(t->names, step, text + label);
+    free(start);
+    const size_t length = strlen(text);
     const bool is_cause = step->at.order == t->cause_order;
     if (is_cause)
         snprintf(text + length, sizeof text - length, "  <-- %s", raft_classes[s->view->cause->class].id);
@@ -221,6 +254,7 @@ static void step_see(void *context, const struct raft_step *step)
     }
     struct log_row row = row_make(t, &step->at, step, text);
     row.is_landmark = !shape;
+    row.is_step = folds(t) && !s->json;
     row.shape = folds(t) && !map_get(&t->in_chain, step->at.order) ? shape : 0;
     if (row.shape && !s->json) {
         const size_t timer = step_has_timer(step) ? strlen(step_timer_text(t->names, step, text)) : 0;
@@ -239,8 +273,29 @@ static bool is_node(const struct teller *t, uint32_t process)
 
 static int end_order(const void *a, const void *b)
 {
-    const struct store_process *const *x = a, *const *y = b;
-    return ((*x)->end > (*y)->end) - ((*x)->end < (*y)->end);
+    const struct ending *x = a, *y = b;
+    return (x->time > y->time) - (x->time < y->time);
+}
+
+static bool has_sigkill(const struct store_process *p)
+{
+    return p->status >= 0 && WIFSIGNALED(p->status) && WTERMSIG(p->status) == SIGKILL;
+}
+
+/* A process has no event for SIGKILL, and may have waited for long. Only the sender's call shows the time. */
+static void endings_date(struct teller *t)
+{
+    struct incidents *all = NULL;
+    for (struct ending *end = t->ending; t->ending && end < t->ending + t->endings; end++) {
+        const struct store_process *p = end->process;
+        if (!has_sigkill(p) && !(t->listener && p->status < 0)) /* The latter is too common for a pass in drd log. */
+            continue;
+        all = all ?: incidents_read(t->run->store, t->run->process, t->run->count, NULL, false, NULL);
+        const struct incident *i = all ? incidents_end_of(all, p) : NULL;
+        if (i && i->signal && i->at.time > p->end)
+            end->time = i->at.time;
+    }
+    incidents_free(all);
 }
 
 /* The command and the selected processes count as nodes. */
@@ -265,8 +320,9 @@ static void nodes_find(struct teller *t)
         if (parent && text_is(parent->node, p->node) && parent->incarnation == p->incarnation)
             t->is_child[i] = !p->same_pid || t->is_child[parent - t->run->process];
         if (t->is_node[i] && p->end && p->events && !show_successor(t->run, p))
-            *ARRAY_ADD(t->ending, t->endings) = p;
+            *ARRAY_ADD(t->ending, t->endings) = (struct ending){p, p->end};
     }
+    endings_date(t);
     if (t->endings)
         qsort(t->ending, t->endings, sizeof *t->ending, end_order);
 }
@@ -281,32 +337,35 @@ static bool detaches(const struct teller *t, const struct store_process *p)
 }
 
 /* A killed process has no event for its end, so the row has the name of its last event. */
-static void end_add(struct teller *t, const struct store_process *p)
+static void end_add(struct teller *t, const struct ending *end)
 {
+    const struct store_process *p = end->process;
     char text[SHOW_STATUS] = "ends after this event";
     struct log_item item = {LOG_ITEM_EXIT, .text = text};
     if (detaches(t, p))
         text_copy("detaches, and runs on in the background", text, sizeof text);
+    else if (has_sigkill(p) && end->time == p->end)
+        text_copy("is killed by signal 9 after this event", text, sizeof text);
     else if (p->status >= 0)
         text_end(p->status, text, sizeof text);
     else if (show_is_killed(t->run, p))
         text_copy("is killed by DRD after this event", text, sizeof text);
     else
         item.kind = LOG_ITEM_LAST_EVENT;
-    note_add(t, &(struct flow_at){p->number, p->events - 1, p->end, 0}, LOG_KIND(EXIT), IS_LANDMARK, item);
+    note_add(t, &(struct flow_at){p->number, p->events - 1, end->time, 0}, LOG_KIND(EXIT), IS_LANDMARK, item);
 }
 
 /* The causal order may put the events of a process after the time of its end. That end then waits for them. */
 static void ends_add(struct teller *t, uint64_t before)
 {
-    for (size_t i = t->ended; i < t->endings && t->ending[i]->end < before; i++) {
-        const struct store_process *p = t->ending[i];
-        if (t->is_running[p - t->run->process] && before != UINT64_MAX)
+    for (size_t i = t->ended; i < t->endings && t->ending[i].time < before; i++) {
+        const struct ending end = t->ending[i];
+        if (t->is_running[end.process - t->run->process] && before != UINT64_MAX)
             continue;
         t->ending[i] = t->ending[t->ended];
-        t->ending[t->ended++] = p;
-        if (is_node(t, p->number))
-            end_add(t, p);
+        t->ending[t->ended++] = end;
+        if (is_node(t, end.process->number))
+            end_add(t, &end);
     }
 }
 
@@ -435,7 +494,7 @@ static void listener_row_add(struct teller *t, const struct trace_event *event)
     if (!text || (t->last_note.process == at.process && t->last_note.sequence == at.sequence))
         return;
     for (size_t i = t->ended; i < t->endings && is_node(t, at.process); i++) {
-        if (t->ending[i]->number == at.process && t->ending[i]->events == at.sequence + 1)
+        if (t->ending[i].process->number == at.process && t->ending[i].process->events == at.sequence + 1)
             return; /* The row of its end has that name. */
     }
     event_line(event, QUOTE, t->memory);

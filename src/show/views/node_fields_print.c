@@ -155,7 +155,7 @@ void node_fields_print(const struct node_fields *f, bool color)
     static const char *const headings[LIKENESSES] = {"one differs", "several differ", "equal as shown"};
     const struct columns all = {f->node, f->nodes};
     fputs("\nThe fields of ", stdout);
-    text_plain(f->name, stdout);
+    text_plain(*f->name ? f->name : "the node", stdout); /* A struct may have no name. */
     puts(":");
     for (enum likeness likeness = 0; likeness < LIKENESSES; likeness++)
         table_print(all, f->nodes > 1 ? headings[likeness] : "field", likeness, color);

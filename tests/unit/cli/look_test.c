@@ -71,7 +71,7 @@ static void log_prints_lines(void **state)
     (void)state;
     says("log a.drd", 0, "n1@1        0.000 s  | hello\n"
                          "n1@2        2.000 s  exits with status 0\n"
-                         "n2@2        3.000 s  is killed by signal 9\n");
+                         "n2@2        3.000 s  is killed by signal 9 after this event\n");
     says("log -g @ a.drd", 0, "n1@1        0.000 s  write 1, 6 bytes -> 6  \"hello\\n\"\n"
                          "n1@2        0.000 s  end with status 0\n"
                          "n2@1        1.000 s  recvfrom 7 -> EAGAIN\n"

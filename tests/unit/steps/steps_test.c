@@ -123,6 +123,49 @@ static void a_timer_is_not_the_last_message(void **state)
     says(2, STEP_TIMER, "a@3", "has committed 1; sends empty AppendEntries after 1 (term 2) to b");
 }
 
+static void members_are_news_if_they_change_or_differ(void **state)
+{
+    (void)state;
+    at(1, 1, 0), FACT(CONFIGURATION, .text = "a b");
+    at(2, 1, 0), FACT(CONFIGURATION, .text = "a b");
+    at(3, 1, 100), FACT(CONFIGURATION, .text = "a b");
+    at(3, 2, 200), FACT(CONFIGURATION, .index = 5, .text = "a b c");
+    at(1, 2, 300), FACT(CONFIGURATION, .index = 5, .text = "a b c");
+    says(0, STEP_OTHER, "a@1", "has members a b");
+    assert_true(step_only_repeats_members(&run.step[1]));
+    assert_true(step_only_repeats_members(&run.step[2]));
+    says(3, STEP_OTHER, "b@102", "has members a b c");
+    says(4, STEP_OTHER, "a@2", "has members a b c");
+}
+
+static void first_members_that_differ_are_news(void **state)
+{
+    (void)state;
+    at(1, 1, 0), FACT(CONFIGURATION, .text = "a b");
+    at(2, 1, 0), FACT(CONFIGURATION, .text = "b");
+    says(1, STEP_OTHER, "b@1", "has members b");
+}
+
+static void a_probe_may_not_count_entries(void **state)
+{
+    (void)state;
+    run.at.protocol = PROBED_PROTOCOL;
+    at(2, 1, 0), GET(APPEND_ENTRIES, .commit = 0);
+    at(2, 2, 0), GET(APPEND_ENTRIES, .entries = 1);
+    at(2, 3, 0), GET(APPEND_ENTRIES, .prev_index = 1);
+    says(0, STEP_MESSAGE, "b@1.1", "gets AppendEntries after 0 (term 0) from a");
+    says(2, STEP_MESSAGE, "b@3.1", "gets empty AppendEntries after 1 (term 2) from a");
+}
+
+static void a_late_pre_vote_starts_no_election(void **state)
+{
+    (void)state;
+    at(1, 1, 0), SEND(APPEND_ENTRIES, .entries = 1);
+    at(1, 2, 100), SEND(REQUEST_VOTE, .pre_vote = true);
+    says(1, STEP_TIMER, "a@2", "sends PreVote for term 2 to b");
+    assert_false(step_has_timer(&run.step[1]));
+}
+
 static void ticks_by_hand_are_steps_of_their_own(void **state)
 {
     (void)state;
@@ -242,6 +285,10 @@ int main(void)
         TEST(an_ignored_request_gets_no_answer),
         TEST(a_timer_is_not_the_last_message),
         TEST(ticks_by_hand_are_steps_of_their_own),
+        TEST(members_are_news_if_they_change_or_differ),
+        TEST(first_members_that_differ_are_news),
+        TEST(a_probe_may_not_count_entries),
+        TEST(a_late_pre_vote_starts_no_election),
         TEST(a_restart_may_lose_the_term),
         TEST(a_slow_restart_shows_the_saved_state),
         TEST(a_sample_after_a_message_is_not_the_saved_state),
