@@ -56,7 +56,8 @@ void words_data(struct trace_bytes bytes, size_t most, FILE *out)
 {
     char text[WORDS_QUOTE];
     const size_t shown = MIN(bytes.length, most);
-    if (fields_text(bytes.data, bytes.length, '"', text, MIN(FIELDS_WIDER * most, sizeof text)))
+    const size_t room = MIN(FIELDS_WIDER * most, sizeof text);
+    if (room >= sizeof "..." && fields_text(bytes.data, bytes.length, '"', text, room))
         fputs(text, out);
     else if (plain_prefix_length(bytes.data, MIN(bytes.length, most + MB_LEN_MAX)) >= shown)
         words_quoted(bytes, most, out);
