@@ -144,10 +144,10 @@ static const struct observed_exchange *find_same(const struct observed *o, const
                                                  const struct observed_exchange *like)
 {
     char question[OBSERVED_WORDS], asked[OBSERVED_WORDS];
-    observed_request_words(like->sent, like->sent_length, question, sizeof question);
+    observed_text(like->sent, like->sent_length, false, question, sizeof question);
     for (size_t i = 0; i < OBSERVED_EXCHANGES; i++) {
         const struct observed_exchange *x = &o->exchange[i];
-        observed_request_words(x->sent, x->sent_length, asked, sizeof asked);
+        observed_text(x->sent, x->sent_length, false, asked, sizeof asked);
         const bool has_same_bytes = x->sent_length == like->sent_length && !memcmp(x->sent, like->sent, x->sent_length);
         const bool is_same = *question ? !strcmp(asked, question) : has_same_bytes;
         if (x->is_answered && is_same && !strcmp(observed_node(o, x->server), node))

@@ -116,10 +116,12 @@ bool served_has_word(const struct served *x, const char *word)
 void served_answer_words(const struct served *x, char out[SERVED_WORDS])
 {
     const char *answer = (const char *)x->exchange.answer.data;
-    char text[SERVED_WORDS - 2] = "";
-    if (answer)
-        observed_answer_words(answer, x->exchange.answer.length, text, sizeof text);
+    char text[SERVED_WORDS - 2] = "", words[SERVED_WORDS - 2] = "";
+    if (answer) {
+        observed_text(answer, x->exchange.answer.length, true, text, sizeof text);
+        observed_answer_words(answer, x->exchange.answer.length, words, sizeof words);
+    }
     const bool has_status = *text && text_starts(answer, "HTTP/") && !strncmp(strchrnul(answer, ' ') + 1, text, 3);
     const char *quote = !*text || has_status || strchr(text, '"') ? "" : "\"";
-    snprintf(out, SERVED_WORDS, "%s%s%s", quote, text, quote);
+    snprintf(out, SERVED_WORDS, "%s%s%s", quote, words, quote);
 }
