@@ -225,7 +225,7 @@ class Checker:
         self.same("counts", "Raft messages", show=run.shown["raft_messages"], diff=compared["a"]["raft_messages"])
 
         text = run.text("diff", "-U", "0", run.path, other.path)
-        head = re.search(r"^A  .*, (\d+) nodes, .*", text, re.M)
+        head = re.search(r"^A  .*: (\d+) nodes, .*", text, re.M)
         if head:
             self.same("counts", "Raft messages", show=run.shown["raft_messages"], diff=message_count(head[0]))
             self.same("nodes", "nodes", explain=run.explained["checked"]["nodes"], diff=int(head[1]))
