@@ -86,6 +86,8 @@ rm run.drd
 expect 0 "$drd" simulate --seed 1 -o run.drd -- sh test.sh
 terminal 80 explain run.drd
 says 'index n1 n2 \(earlier\) n3 > 1 1 "b" 1 "b" c 2 "c" c .* logs at n3@'
+expect 1 "$drd" explain run.drd
+lacks 'nothing to compare'
 
 cluster 'term=1 vote=1 role=leader' 'term=1 vote=2 role=leader'
 terminal 80 explain run.drd

@@ -174,9 +174,11 @@ static void gap_comparison(struct verdict *v)
         if (verdict_member(v, i) && ++members)
             name = m->node[i].name;
     }
+    /* The model counts only commits that agree. */
+    const bool has_conflict = m->clusters == 1 && m->found[RAFT_STATE_MACHINE_SAFETY];
     if (members == 1)
         verdict_gap_add(v, GAP_NOTHING_COMPARED, "only one node (%s) was seen, so there was nothing to compare", name);
-    else if (members && !m->compared)
+    else if (members && !m->compared && !has_conflict)
         verdict_gap_add(v, GAP_NOTHING_COMPARED, "no index was seen to be committed on two nodes: there was nothing to compare");
 }
 
