@@ -369,7 +369,8 @@ bool action_content_read(struct action *a, const struct expr *x, bool is_members
         return true;
     }
     const char type = length ? 'c' : 'n';
-    entry_content(e, is_membership ? 'm' : type, text, length);
+    /* The probes of a Go process may run in the resident engine, which has no decoders. */
+    (a->hit->program->go ? entry_content_undecoded : entry_content)(e, is_membership ? 'm' : type, text, length);
     if (*e->end && may_hold_secret(text, length))
         *e->end = '\0';
     const char *sought = a->nodes->run->sought;

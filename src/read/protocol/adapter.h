@@ -133,6 +133,8 @@ void listener_name(const struct way *way, char out[RAFT_NODE_NAME]);
 
 /* Fill type-independent parts of an entry: digest over type and content, text from the content. */
 void entry_content(struct raft_entry *entry, char type, const void *content, size_t length);
+/* The same, but a binary command does not get its fields as its text. */
+void entry_content_undecoded(struct raft_entry *entry, char type, const void *content, size_t length);
 /* The printable start of some bytes, cut with "..."; hex if they are not text. */
 void entry_text(char *out, size_t size, const void *content, size_t length);
 void entry_end(struct raft_entry *entry, const void *content, size_t length); /* after its text is set */

@@ -63,23 +63,28 @@ void entry_end(struct raft_entry *entry, const void *content, size_t length)
     entry_text(entry->end, sizeof entry->end, p + length - kept, kept);
 }
 
-void entry_content(struct raft_entry *entry, char type, const void *content, size_t length)
+void entry_content_undecoded(struct raft_entry *entry, char type, const void *content, size_t length)
 {
     entry->type = type;
     entry->digest = XXH3_64bits_withSeed(content, length, (uint64_t)(uint8_t)type);
-    entry_names_see(entry->digest, content, length);
-
-    /* A command that is text stays as its author wrote it. Double quotes will enclose the whole command. */
-    char fields[FIELDS_TEXT];
-    const size_t start = MIN(length, sizeof entry->text);
-    const bool is_binary = plain_prefix_length(content, start) < start;
-    if (is_binary && fields_text(content, length, '\'', fields, sizeof fields)) {
-        for (length = 0; fields[length]; length++) /* entry_text would print a text with other bytes in hexadecimal. */
-            fields[length] = is_printable((uint8_t)fields[length]) ? fields[length] : '?';
-        content = fields;
-    }
     entry_text(entry->text, sizeof entry->text, content, length);
     entry_end(entry, content, length);
+    entry_names_see(entry->digest, content, length);
+}
+
+/* A command that is text stays as its author wrote it. Double quotes will enclose the whole command. */
+void entry_content(struct raft_entry *entry, char type, const void *content, size_t length)
+{
+    char fields[FIELDS_TEXT];
+    const size_t start = MIN(length, sizeof entry->text);
+    entry_content_undecoded(entry, type, content, length);
+    if (plain_prefix_length(content, start) == start || !fields_text(content, length, '\'', fields, sizeof fields))
+        return;
+
+    for (char *p = fields; *p; p++) /* entry_text would print a text with other bytes in hexadecimal. */
+        *p = is_printable((uint8_t)*p) ? *p : '?';
+    entry_text(entry->text, sizeof entry->text, fields, strlen(fields));
+    entry_end(entry, fields, strlen(fields));
 }
 
 struct raft_entry *entries_make(uint64_t count)
