@@ -172,6 +172,20 @@ static bool assigns_secret(const char *text, size_t length, size_t at)
     return has_syntax && secret_is_name(text + start, end - start);
 }
 
+/* Returns `length` if the text assigns no secret. */
+static size_t first_assignment(const char *text, size_t length)
+{
+    size_t at = 0;
+    while (at < length && !assigns_secret(text, length, at))
+        at++;
+    return at;
+}
+
+bool secret_may_be_in(const char *text, size_t length)
+{
+    return first_assignment(text, length) < length || memmem(text, length, "://", strlen("://"));
+}
+
 struct span {
     char *text;
     size_t length;
@@ -185,10 +199,7 @@ static void credential_hide(void *context, const struct secret *secret)
 
 void secret_text_hide(char *text, size_t length)
 {
-    size_t kept = 0;
-    while (kept < length && !assigns_secret(text, length, kept))
-        kept++;
-
+    const size_t kept = first_assignment(text, length);
     secret_hide(text, length);
     const char *url = memmem(text, length, "://", strlen("://"));
     if (url) {

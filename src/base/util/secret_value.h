@@ -22,6 +22,9 @@ bool secret_is_path(const char *path);
 /* Hides the secrets that the bytes themselves show: parts of masked variables, passwords in URLs, and all that follows
  * `password=` or `"password":`. Call it before a text is cut. */
 void secret_text_hide(char *text, size_t length);
+/* Whether the text has a URL or a secret's name. Its end must then not be kept alone, because it would look harmless.
+ */
+bool secret_may_be_in(const char *text, size_t length);
 
 /* Hides the secrets in the printed value at a path, such as `{user:"ann" keys:[1 2]}`. The result is to be freed. */
 char *secret_value_shown(const char *path, const char *value);

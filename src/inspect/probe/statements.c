@@ -343,18 +343,6 @@ static bool is_decoded_json(struct action *a, const struct expr *x)
     return value_deref(a->hit->reader, v, &v) && v.type && text_is(v.type->name, "map[string]interface {}");
 }
 
-/* The name of a secret may be in the part of a command that an entry does not keep. A long command is not searched. */
-static bool may_hold_secret(const char *text, size_t length)
-{
-    char hidden[1024];
-    if (length >= sizeof hidden)
-        return true;
-    memcpy(hidden, text, length);
-    hidden[length] = '\0';
-    secret_text_hide(hidden, length);
-    return memcmp(hidden, text, length) != 0;
-}
-
 bool action_content_read(struct action *a, const struct expr *x, bool is_membership, struct raft_entry *e)
 {
     const char *text;
@@ -371,7 +359,7 @@ bool action_content_read(struct action *a, const struct expr *x, bool is_members
     const char type = length ? 'c' : 'n';
     /* The probes of a Go process may run in the resident engine, which has no decoders. */
     (a->hit->program->go ? entry_content_undecoded : entry_content)(e, is_membership ? 'm' : type, text, length);
-    if (*e->end && may_hold_secret(text, length))
+    if (*e->end && secret_may_be_in(text, length))
         *e->end = '\0';
     const char *sought = a->nodes->run->sought;
     if (sought && length && !strstr(e->text, sought) && memmem(text, length, sought, strlen(sought)))

@@ -183,6 +183,21 @@ int(isalpha)(int c)
     return tolower(c) >= 'a' && tolower(c) <= 'z';
 }
 
+int(isalnum)(int c)
+{
+    return isalpha(c) || isdigit(c);
+}
+
+int(isupper)(int c)
+{
+    return c >= 'A' && c <= 'Z';
+}
+
+int(islower)(int c)
+{
+    return c >= 'a' && c <= 'z';
+}
+
 /* ---- strings ---- */
 
 size_t(strlen)(const char *text)

@@ -1,6 +1,7 @@
 /* The list of excerpts, and its JSON. The run stores the same array that `drd explain --json` prints. */
 #include "source/excerpt.h"
 
+#include <assert.h>
 #include <jansson.h>
 #include <stdlib.h>
 
@@ -72,10 +73,9 @@ const char *excerpt_text(const struct excerpt *x)
 
 const char *excerpt_value_text(const struct excerpt_value *v, char out[EXCERPT_VALUE_TEXT])
 {
-    if (*v->written)
-        snprintf(out, EXCERPT_VALUE_TEXT, "%s = %s (was %s)", v->name, v->written, v->text);
-    else
-        snprintf(out, EXCERPT_VALUE_TEXT, "%s = %s", v->name, v->text);
+    const int length = *v->written ? snprintf(out, EXCERPT_VALUE_TEXT, "%s = %s (was %s)", v->name, v->written, v->text)
+                                   : snprintf(out, EXCERPT_VALUE_TEXT, "%s = %s", v->name, v->text);
+    assert((size_t)length < EXCERPT_VALUE_TEXT);
     return out;
 }
 

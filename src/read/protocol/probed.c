@@ -48,8 +48,10 @@ void probed_close(struct probed *p)
 /* A probe read the command from memory. Entries are compared by their digests, and not by this text. */
 static void command_hide(struct raft_entry *entry)
 {
-    if (entry->type == 'c')
-        secret_text_hide(entry->text, strlen(entry->text));
+    if (entry->type != 'c')
+        return;
+    secret_text_hide(entry->text, strlen(entry->text));
+    secret_text_hide(entry->end, strlen(entry->end));
 }
 
 static void fact_place(void *context, const struct raft_fact *stored)

@@ -23,8 +23,8 @@ static void a_narrow_table_keeps_terms_and_signs(void **state)
 {
     (void)state;
     struct logs_table t = {7, 7, .rows = 1};
-    const struct logs_column first = {.cell = {{2, 1, 'c', "a long command, part 1", LOGS_COMMITTED}}};
-    const struct logs_column second = {.cell = {{2, 2, 'c', "a long command, part 2", LOGS_INFERRED}}};
+    const struct logs_column first = {.cell = {{2, 1, 'c', "a long command, part 1", .signs = LOGS_COMMITTED}}};
+    const struct logs_column second = {.cell = {{2, 2, 'c', "a long command, part 2", .signs = LOGS_INFERRED}}};
     logs_table_add(&t, "server-1", &first);
     logs_table_add(&t, "192.168.100.200:7002", &second);
     logs_table_add(&t, "server-3", &first);

@@ -80,12 +80,23 @@ static void no_beginning_of_a_value_shows_a_secret(void **unused)
     }
 }
 
+static void a_secret_is_noticed_anywhere_in_a_text(void **unused)
+{
+    static const char *const doubtful[] = {"set user=ann password=ZZZZ", "{\"apiKey\":\"ZZZZ\"}", "db://ann:ZZZZ@host"};
+    static const char harmless[] = "set user=ann key=7 token:7";
+    (void)unused;
+    for (size_t i = 0; i < sizeof doubtful / sizeof *doubtful; i++)
+        assert_true(secret_may_be_in(doubtful[i], strlen(doubtful[i])));
+    assert_false(secret_may_be_in(harmless, strlen(harmless)));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_count_in_any_spelling),
         cmocka_unit_test(values_keep_their_structure),
         cmocka_unit_test(no_beginning_of_a_value_shows_a_secret),
+        cmocka_unit_test(a_secret_is_noticed_anywhere_in_a_text),
     };
     clearenv();
     return cmocka_run_group_tests(tests, NULL, NULL);
