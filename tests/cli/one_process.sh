@@ -54,7 +54,7 @@ has "^> $(line_of TRUNCATE) | "
 lacks 'lost this change\|called from here'
 explain back
 has "^> $(line_of CALLER) | .*stepDown"
-has 'rf.currentTerm = 3, term = 2'
+has 'rf.currentTerm = 2 (was 3), term = 2'
 explain unsaved-vote
 has 'lost this change at its restart'
 has 'args.CandidateId = 0'

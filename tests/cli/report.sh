@@ -23,6 +23,10 @@ rm none.page
 refuse 128 "drd: no such run: no-such.drd: *" "$drd" report no-such.drd
 refuse 128 "drd: cannot write no/such/dir.html: No such file or directory" "$drd" report -o no/such/dir.html "$root/traces/T05.drd"
 refuse 128 "drd: cannot write /dev/full: No space left on device" "$drd" report -o /dev/full "$root/traces/T05.drd"
+ln -s /proc/self/fd/1 stdout # as /dev/stdout is
+"$drd" report --no-source -o stdout "$root/traces/T05.drd" >>redirected 2>err
+[ -L stdout ] || wrong "the report has replaced a link"
+grep -q '</html>' redirected || wrong "the report is not written through a link"
 refuse 128 "drd: cannot write big.html: File too large" sh -c 'trap "" XFSZ; ulimit -f 16; exec "$@"' - "$drd" report -o big.html "$root/traces/T05.drd"
 refuse 129 "drd: --max-size expects at most 16M*" "$drd" report --max-size 17M "$root/traces/T05.drd"
 refuse 129 "drd: the page needs * bytes even without most of its events; *" "$drd" report --max-size 10K "$root/traces/T05.drd"

@@ -47,9 +47,13 @@ bool output_open(struct output *o, const char *path, mode_t mode, struct drd_err
     *o = (struct output){path, path ? NULL : stdout};
     if (!path)
         return true;
-    if (stat(path, &st) || S_ISREG(st.st_mode))
+    /* A rename would replace a link itself, and /dev/stdout is one. */
+    if (lstat(path, &st) || S_ISREG(st.st_mode))
         return open_beside(o, mode, e);
-    o->out = secret_fopen(path, "we");
+    const int fd = open(path, O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, mode);
+    if (fd < 0)
+        return failed(o, e);
+    o->out = secret_stream(fdopen(fd, "w"));
     return o->out || failed(o, e);
 }
 

@@ -1,5 +1,5 @@
 /* A file that a command writes. It appears when it is whole: until then its content has another name beside it, which
- * goes if the command is interrupted. What is no regular file (a device, a pipe) is written to as it is. */
+ * goes if the command is interrupted. What is no regular file (a device, a pipe, a link) is written to as it is. */
 #ifndef DRD_CLI_OUTPUT_H
 #define DRD_CLI_OUTPUT_H
 
