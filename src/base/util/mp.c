@@ -95,6 +95,8 @@ bool mp_bytes(const msgpack_object *value, const uint8_t **bytes, size_t *length
     bool string = value && value->type == MSGPACK_OBJECT_STR, binary = value && value->type == MSGPACK_OBJECT_BIN;
     *bytes = (const uint8_t *)(string ? value->via.str.ptr : binary ? value->via.bin.ptr : "");
     *length = string ? value->via.str.size : binary ? value->via.bin.size : 0;
+    if (!*bytes) /* msgpack-c gives an empty string no address. */
+        *bytes = (const uint8_t *)"";
     return string || binary;
 }
 
