@@ -79,22 +79,21 @@ void triage_run_set(struct triage_run *run, const struct triage_result *result, 
     run->others = count - 1;
 }
 
-static void died(struct triage_run *run, const struct worker_end *end)
+void triage_result_died(struct triage_result *r, const struct worker_end *end)
 {
-    struct triage_result *r = &run->result;
     memset(r, 0, sizeof *r);
     r->kind = TRIAGE_BROKEN;
     r->has_error = true;
     snprintf(r->title, sizeof r->title, "%s", triage_kinds[TRIAGE_BROKEN].title);
     if (end->is_stopped)
-        snprintf(r->note, sizeof r->note, "explaining it took more than %d s", SECONDS);
+        snprintf(r->note, sizeof r->note, "checking it took too long");
     else if (WIFSIGNALED(end->status))
-        snprintf(r->note, sizeof r->note, "drd crashed with signal %d while explaining it: please report this bug",
+        snprintf(r->note, sizeof r->note, "DRD crashed with signal %d while checking it: please report this bug",
                  WTERMSIG(end->status));
     else if (WEXITSTATUS(end->status) == DRD_EXIT_FATAL) /* util/alloc.h */
-        snprintf(r->note, sizeof r->note, "out of memory while explaining it");
+        snprintf(r->note, sizeof r->note, "out of memory while checking it");
     else
-        snprintf(r->note, sizeof r->note, "drd failed while explaining it: please report this bug");
+        snprintf(r->note, sizeof r->note, "DRD failed while checking it: please report this bug");
 }
 
 static bool start_all(struct pool *p, struct drd_error *e)
@@ -123,7 +122,7 @@ static void take_next(struct pool *p)
         run->cached = judged->cached;
         triage_run_set(run, judged->result, judged->count);
     } else if (!p->locate) { /* to look for a place may fail: the verdict stays */
-        died(run, &end);
+        triage_result_died(&run->result, &end);
     }
     p->done++;
 }

@@ -89,7 +89,7 @@ struct triage_result {
     bool is_named_by_cause;               /* of that promise, which may need probes */
     bool is_documented;                   /* a setting of the server documents that loss */
     enum completion completion;
-    bool has_error;                       /* as verdict_has_error, or the run is unreadable; the kind is TRIAGE_BROKEN */
+    bool has_error;                       /* as verdict_has_error, or DRD could not read or check the run; TRIAGE_BROKEN */
     bool has_lost_source;                 /* as verdict_has_lost_source */
     bool is_data_race;                    /* the race detector reported the failure */
     bool is_cut_off;                      /* the test did not end; not known if `is_familiar` */
@@ -241,6 +241,9 @@ size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *
 typedef void (*triage_progress)(void *context, uint64_t done, uint64_t total); /* may be NULL */
 bool triage_judge_all(struct triage *t, unsigned jobs, const char *cache, triage_progress progress, void *context,
                       struct drd_error *e);
+/* Sets the result of a run whose worker ended before it had checked the run. */
+struct worker_end;
+void triage_result_died(struct triage_result *out, const struct worker_end *end);
 /* Leaves the verdicts of these runs in the default cache, for drd ls. A failure only costs the verdict. */
 void triage_cache_fill(char **path, size_t paths);
 /* The smallest run of each group once more, to say where in the program it was. */
