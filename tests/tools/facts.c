@@ -17,7 +17,7 @@ static const char *const kinds[] = {
     [RAFT_FACT_CONFIGURATION] = "configuration", [RAFT_FACT_NODE] = "node", [RAFT_FACT_START] = "start",
     [RAFT_FACT_FAULT] = "fault", [RAFT_FACT_WRITE_FAILED] = "write_failed", [RAFT_FACT_TEXT] = "text",
     [RAFT_FACT_STOP] = "stop", [RAFT_FACT_REFUSED] = "refused", [RAFT_FACT_MISSING] = "missing",
-    [RAFT_FACT_UNPRINTED] = "unprinted", [RAFT_FACT_COMMITTED] = "committed",
+    [RAFT_FACT_UNPRINTED] = "unprinted", [RAFT_FACT_COMMITTED] = "committed", [RAFT_FACT_LOG_END] = "log-end",
 };
 
 static const char *const types[] = {

@@ -47,6 +47,7 @@ struct life {
     struct sample_log log;
     struct buffer raw_log; /* the bytes of `log` at the last sample */
     uint64_t raw_first, raw_count;
+    uint64_t end_term;        /* the latest term for which it has a RAFT_FACT_LOG_END */
     uint64_t raw_led;         /* the term that it led then; else 0 */
     size_t partial_samples;   /* since all of a long log was read */
     uint64_t lowest_received; /* the lowest index that a recent AppendEntries could write; 0: none */

@@ -299,6 +299,8 @@ void origins_fact_add(struct origins *out, struct action *a, const struct raft_f
     const struct statement *s = a->statement;
     const struct probe_block *node = &a->file->node;
     struct type *type = a->node_type ? type_ready(a->node_type->element) : a->life->type;
+    if (fact->kind == RAFT_FACT_LOG_END) /* No value of the node has changed. */
+        return;
     const bool is_lasting = origin_is_lasting(fact->kind) || a->life->origin_address != a->life->address;
     if (a->hit->event > out->wanted.until || (a->hit->event < out->wanted.from && !is_lasting))
         return;

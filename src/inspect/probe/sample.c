@@ -27,6 +27,7 @@ struct sample {
     struct value role_value;
     bool is_gone, stops;
     bool has_list; /* The condition of `log` holds. */
+    uint64_t log_first, log_count;
     size_t first_fact;
     char (
         *member)[RAFT_NODE_NAME + 2]; /* each after a digit, which sorts the old half of a joint configuration first */
@@ -450,6 +451,8 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     const bool is_count = t->kind == TYPE_INT || t->kind == TYPE_UINT;
     if (is_count ? !value_integer(r, v, &log.count, &is_signed) : !value_length(r, v, &log.count))
         return false;
+    now->log_first = log.first;
+    now->log_count = log.count;
     if (!is_count && !type_is_deque(t) && !a->is_at_call)
         return list_sample(a, now, v, log.first, log.count);
 
@@ -524,6 +527,22 @@ static bool discarded_commit_report(struct action *a, const struct statement *s,
     return true;
 }
 
+/* A leader's log only grows, so its first sample shows what it lacked when it was elected. */
+static void leader_end_report(struct action *a, const struct sample *now)
+{
+    struct life *l = a->life;
+    const bool leads = l->role == LEADER && l->led == l->term && !l->is_gone;
+    if (!leads || !now->has_list || !a->hit->reader->read || l->end_term == l->term)
+        return;
+    /* A guess that has no field for the snapshot cannot tell where the list of a restarted node begins. */
+    if (a->file->is_guessed && !block_find(&a->file->node, WORD_snapshot) && !now->log_count && is_restarted(a))
+        return;
+
+    l->end_term = l->term;
+    const uint64_t last = MAX(now->log_first + now->log_count, 1) - 1;
+    action_fact(a, (struct raft_fact){.kind = RAFT_FACT_LOG_END, .term = l->term, .index = last});
+}
+
 /* In the order in which the changes can have happened. */
 static bool changes_report(struct action *a, struct sample *now)
 {
@@ -578,6 +597,7 @@ static bool changes_report(struct action *a, struct sample *now)
     if (has_new_commit)
         action_fact(a, (struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = now->commit});
     l->commit = now->commit <= INT64_MAX ? now->commit : 0;
+    leader_end_report(a, now);
     if (a->nodes->facts > now->first_fact)
         made_up_check(a, now->first_fact, is_first, l->led != led);
     if (l->waiting && !a->is_at_call) /* That sample may be withdrawn, so call_samples.c waits for its end. */

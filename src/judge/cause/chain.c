@@ -469,6 +469,11 @@ static void draft_side(struct draft *d, const struct raft_finding *f, size_t i)
         return;
     switch (f->property) {
     case RAFT_ELECTION_SAFETY: draft_add(d, RANK_VIOLATION, at, "leads term {}", say_term(f->term)); break;
+    case RAFT_LEADER_COMPLETENESS:
+        draft_election(d, f->cluster, f->term, at);
+        draft_add(d, RANK_VIOLATION, at, "leads term {} with a log that ends at index {}", say_term(f->term),
+                  say_index(side->index));
+        break;
     case RAFT_LINEARIZABLE_READS:
     case RAFT_STATE_DETERMINISM: {
         const struct sentence says = data_side_says(f, i);

@@ -387,7 +387,7 @@ static bool only_chooses_again(const struct raft_model *m, size_t cluster, bool 
     bool has_repeated = false;
     for (const struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
         const bool is_of_commits = f->property == RAFT_STATE_MACHINE_SAFETY || f->property == RAFT_LEADER_COMPLETENESS;
-        if (f->cluster != cluster || !is_of_commits || f->sides < 2)
+        if (f->cluster != cluster || !is_of_commits || f->sides < 2 || f->is_past_end)
             continue;
         const struct raft_variant *a = f->side[0].variant, *b = f->side[1].variant;
         assert(a && b);

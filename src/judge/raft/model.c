@@ -394,6 +394,20 @@ static void fact_committed(struct step *s)
     *slot = inferred;
 }
 
+/* The end does not count if another fact has shown more of the log, because the source may have misread the node. */
+static void fact_log_end(struct step *s)
+{
+    const struct raft_node *n = s->node;
+    struct raft_term *t = raft_cluster_term(s->cluster, s->fact->term);
+    const bool is_confirmed = n->leading == s->fact->term && s->fact->index >= MAX(n->last, n->commit);
+    if (!t || !is_confirmed || t->log_end_at.how != RAFT_HOW_NONE)
+        return;
+    t->log_end = s->fact->index;
+    t->log_end_at = step_witness(s, RAFT_HOW_STATED, true);
+    raft_properties_check(s->model, &(struct raft_change){.kind = RAFT_CHANGE_LOG_END, .cluster = n->cluster,
+                                                          .witness = t->log_end_at, .term = t});
+}
+
 /* What the new file lacks is on stable storage no more. What the node has in memory is another matter. */
 static void fact_rewritten(struct step *s)
 {
@@ -517,6 +531,7 @@ static void (*const fact_handlers[])(struct step *s) = {
     [RAFT_FACT_MISSING] = fact_missing,
     [RAFT_FACT_UNPRINTED] = fact_unprinted,
     [RAFT_FACT_COMMITTED] = fact_committed,
+    [RAFT_FACT_LOG_END] = fact_log_end,
 };
 
 /* What was told when it was written is on stable storage now. An entry that was replaced meanwhile is of no interest. */

@@ -150,6 +150,8 @@ struct raft_term {
     struct raft_vote *vote;
     size_t votes;
     size_t sender; /* with unchecked messages: 1 + the first node that sent AppendEntries; 0: none did */
+    uint64_t log_end;               /* of a leader */
+    struct raft_witness log_end_at; /* how is RAFT_HOW_NONE if no leader has shown the end of its log */
 };
 
 /* An id of the protocol that was heard of. */

@@ -1,7 +1,9 @@
 #include "raft/properties.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "raft/conflict.h"
 #include "raft/parts.h"
@@ -72,6 +74,15 @@ static struct raft_finding *finding_make(struct raft_model *m, enum raft_propert
     *f = (struct raft_finding){.property = property, .cluster = change->cluster, .index = index, .term = term,
                                .order = change->witness.order, .seen = true};
     return f;
+}
+
+static void finding_remove(struct raft_model *m, struct raft_finding *f)
+{
+    assert(f >= m->finding && f < m->finding + m->findings);
+    m->found[f->property]--;
+    free(f->grid);
+    m->findings--;
+    memmove(f, f + 1, (size_t)(m->finding + m->findings - f) * sizeof *f);
 }
 
 static struct raft_side *finding_side(struct raft_finding *f, const struct raft_variant *variant, uint64_t value,
@@ -242,9 +253,22 @@ static void check_state_machine_safety(struct raft_model *m, const struct raft_c
 
 /* ---- Leader Completeness ---- */
 
+static struct raft_finding *completeness_find(struct raft_model *m, size_t cluster, uint64_t term)
+{
+    for (struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
+        if (f->property == RAFT_LEADER_COMPLETENESS && f->cluster == cluster && f->term == term)
+            return f;
+    }
+    return NULL;
+}
+
 static void completeness_broken(struct raft_model *m, const struct raft_change *change, struct raft_variant *committed,
                                 struct raft_variant *led)
 {
+    struct raft_finding *earlier = completeness_find(m, change->cluster, led->led_term);
+    if (earlier && earlier->is_past_end) /* The leader's own entry shows the same violation better. */
+        finding_remove(m, earlier);
+
     struct raft_finding *f = finding_make(m, RAFT_LEADER_COMPLETENESS, change, committed->index, led->led_term);
     if (!f)
         return;
@@ -272,6 +296,46 @@ static void check_leader_completeness(struct raft_model *m, const struct raft_ch
         if (change->kind == RAFT_CHANGE_COMMITTED && completeness_fails(v, other))
             completeness_broken(m, change, v, other);
     }
+}
+
+/* Reports the leader of `t` if `v` was committed in an earlier term, and is past the end of that leader's log. */
+static void past_end_check(struct raft_model *m, const struct raft_change *change, const struct raft_term *t,
+                           struct raft_variant *v)
+{
+    const bool was_committed = v->committed.how != RAFT_HOW_NONE && v->committed_term < t->term;
+    const bool is_past_end = t->log_end_at.how != RAFT_HOW_NONE && v->index > t->log_end;
+    if (!was_committed || !is_past_end || completeness_find(m, change->cluster, t->term))
+        return;
+    struct raft_finding *f = finding_make(m, RAFT_LEADER_COMPLETENESS, change, v->index, t->term);
+    if (!f)
+        return;
+
+    f->is_past_end = true;
+    side_add(f, finding_side(f, v, 0, ""), &v->committed);
+    struct raft_side *leader = finding_side(f, NULL, t->term, "");
+    leader->index = t->log_end;
+    side_add(f, leader, &t->log_end_at);
+    grid_take(m, f);
+    grid_restore(m, f, v);
+}
+
+/* Entries that are older than the model's tail may be settled. The leader then lacks a later one too. */
+static void check_leader_end(struct raft_model *m, const struct raft_change *change)
+{
+    struct raft_cluster *c = &m->cluster[change->cluster];
+    const uint64_t settled = c->committed - MIN(c->committed, m->tail);
+    for (uint64_t index = MAX(change->term->log_end, settled); index < c->committed; index++) {
+        for (struct raft_variant *v = raft_cluster_entries(c, index + 1); v; v = v->next)
+            past_end_check(m, change, change->term, v);
+    }
+}
+
+/* A deposed leader may commit after the election of its successor. */
+static void check_later_leaders(struct raft_model *m, const struct raft_change *change)
+{
+    const struct raft_cluster *c = &m->cluster[change->cluster];
+    for (size_t i = c->terms; i-- > 0 && c->term[i].term > change->variant->committed_term;)
+        past_end_check(m, change, &c->term[i], change->variant);
 }
 
 /* ---- Election Safety ---- */
@@ -446,11 +510,8 @@ void raft_databases_agree(struct raft_model *m, size_t cluster)
 {
     for (size_t i = m->findings; i-- > 0;) {
         struct raft_finding *f = &m->finding[i];
-        if (!f->is_of_databases || f->cluster != cluster)
-            continue;
-        m->found[f->property]--;
-        free(f->grid);
-        memmove(f, f + 1, (--m->findings - i) * sizeof *f);
+        if (f->is_of_databases && f->cluster == cluster)
+            finding_remove(m, f);
     }
 }
 
@@ -462,7 +523,9 @@ static const struct {
 } rules[] = {
     {RAFT_CHANGE_COMMITTED, check_state_machine_safety},
     {RAFT_CHANGE_COMMITTED, check_leader_completeness},
+    {RAFT_CHANGE_COMMITTED, check_later_leaders},
     {RAFT_CHANGE_LED, check_leader_completeness},
+    {RAFT_CHANGE_LOG_END, check_leader_end},
     {RAFT_CHANGE_LEADER, check_election_safety},
     {RAFT_CHANGE_LEADERS, check_election_safety},
     {RAFT_CHANGE_SHOWN, check_log_matching_entry},
@@ -484,9 +547,12 @@ void raft_properties_check(struct raft_model *m, const struct raft_change *chang
     }
 }
 
-/* What is seen is told before what is inferred, then what hurts most, then what came first. */
+/* What is seen is told before what is inferred, then what hurts most, then what came first. A leader that only
+ * lacks an entry has done no harm yet. */
 static bool told_before(const struct raft_finding *a, const struct raft_finding *b)
 {
+    if (a->is_past_end != b->is_past_end)
+        return b->is_past_end;
     if (a->seen != b->seen)
         return a->seen;
     return a->property != b->property ? a->property < b->property : a->order < b->order;

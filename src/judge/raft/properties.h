@@ -63,6 +63,7 @@ struct raft_finding {
     bool seen;            /* all of it is seen; false: at least one side is inferred */
     const struct client_conflict *conflict; /* Linearizable reads: the two operations, in the order of the sides */
     bool lost_write;      /* Linearizable reads: the first is an acknowledged write that the cluster no longer has */
+    bool is_past_end;     /* Leader Completeness: the leader has no entry there; side[1].index is the end of its log */
     bool is_of_databases; /* State machine determinism: two databases differ (rules/database.c) */
     bool is_from_start;   /* databases that differ: both were loaded so, and had not changed in the run */
     struct raft_side side[RAFT_SIDES];
@@ -78,6 +79,7 @@ enum raft_change_kind {
     RAFT_CHANGE_LINKED,     /* a log holds `variant` after an entry of term `now` */
     RAFT_CHANGE_COMMITTED,  /* a node committed `variant` */
     RAFT_CHANGE_LED,        /* a leader of term `now` holds `variant` */
+    RAFT_CHANGE_LOG_END,    /* a leader of `term` has shown the end of its log */
     RAFT_CHANGE_LEADER,    /* `term` has one more leader */
     RAFT_CHANGE_LEADERS,  /* at the end: `term` had leaders that were only heard of */
     RAFT_CHANGE_REPLACED,  /* `old` at its index was replaced by `variant`, or deleted (NULL) */

@@ -144,7 +144,12 @@ static void headline_leader_completeness(const struct verdict *v, const struct r
     snprintf(verb, sizeof verb, "as leader of term %" PRIu64 " held", f->term);
     for (size_t i = 0; i < f->sides; i++) {
         fputs(side_separator(i), out);
-        print_holding(v, f, &f->side[i], i ? verb : "had committed", out);
+        if (f->side[i].variant) {
+            print_holding(v, f, &f->side[i], i ? verb : "had committed", out);
+        } else {
+            print_nodes(v, f, &f->side[i], out);
+            fprintf(out, " led term %" PRIu64 " with a log that ends at index %" PRIu64, f->term, f->side[i].index);
+        }
     }
 }
 

@@ -279,6 +279,7 @@ static void say_state(const struct raft_fact *f, const char *peer, enum fact_len
     case RAFT_FACT_COMMITTED:
         sentence_say(out, "has committed index {} of term {}", index, say_term(f->entry.term));
         return;
+    case RAFT_FACT_LOG_END: sentence_say(out, "leads term {} with a log that ends at index {}", term, index); return;
     case RAFT_FACT_REFUSED:
     case RAFT_FACT_MISSING:
         sentence_say(out, f->kind == RAFT_FACT_REFUSED ? "fails to store index {}" : "lacks index {}", index);

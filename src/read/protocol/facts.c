@@ -329,7 +329,7 @@ static bool take_message(struct cursor *c, struct raft_message *m)
 static bool take_fact(struct cursor *c, struct raft_fact *f, struct raft_message *m)
 {
     uint64_t kind = take(c), flags;
-    *f = (struct raft_fact){ .kind = kind <= RAFT_FACT_COMMITTED ? (enum raft_fact_kind)kind : RAFT_FACT_TEXT };
+    *f = (struct raft_fact){ .kind = kind <= RAFT_FACT_LOG_END ? (enum raft_fact_kind)kind : RAFT_FACT_TEXT };
     f->process = (uint32_t)take(c);
     f->sequence = take(c);
     f->thread = (uint32_t)take(c);

@@ -66,6 +66,7 @@ enum raft_fact_kind {
     RAFT_FACT_MISSING,      /* it looked for the entries from `index` to entry.index in its log, and did not get them */
     RAFT_FACT_UNPRINTED,    /* its log has entries from `index` to entry.index, which may be others than it showed there */
     RAFT_FACT_COMMITTED,    /* it has committed `entry`, at an earlier time that is not known */
+    RAFT_FACT_LOG_END,      /* it leads `term`, and its whole log ends at `index` */
 };
 
 /* Values are digests. Two digests are reserved. */

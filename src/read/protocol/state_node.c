@@ -31,6 +31,7 @@ struct printed_life {
 
     int role, role_field; /* as reported, and as printed */
     uint64_t led;
+    uint64_t end_term; /* the latest term for which it has a RAFT_FACT_LOG_END */
     char vote[RAFT_NODE_NAME], vote_field[RAFT_NODE_NAME];
     uint64_t vote_term;
     size_t carried_vote; /* 1 + the record of a vote whose field has not changed since an earlier term; 0: none */
@@ -231,6 +232,17 @@ static void log_end(struct comparison *c)
     entries_report(c, UINT64_MAX);
     l->last = MAX(last_index(c->line), l->log.snapshot);
     sample_log_truncate(&l->log, l->last, sink_of(c));
+}
+
+/* A leader's log only grows, so the first end that it prints shows what it lacked when it was elected. */
+static void leader_end_report(struct comparison *c)
+{
+    struct printed_life *l = c->life;
+    const bool leads = l->role == DRD_LEADER && l->led == l->term;
+    if (!leads || !c->line->has[STATE_LOG] || l->end_term == l->term)
+        return;
+    l->end_term = l->term;
+    fact_add(c, &(struct raft_fact){.kind = RAFT_FACT_LOG_END, .term = l->term, .index = l->last});
 }
 
 /* ---- elections ---- */
@@ -503,6 +515,7 @@ void state_nodes_see(struct state_nodes *all, const struct flow_at *at, const st
     const size_t records = all->records;
     changes_report(&c);
     lag_report(&c, all->records > records);
+    leader_end_report(&c);
     c.life->has_line = true;
 }
 

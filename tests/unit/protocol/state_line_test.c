@@ -29,6 +29,7 @@ static void fact_print(void *out, const struct raft_fact *f)
     case RAFT_FACT_SNAPSHOT: fprintf(out, "snapshot=%" PRIu64 ":%" PRIu64 " ", f->index, f->term); break;
     case RAFT_FACT_UNPRINTED: fprintf(out, "unprinted=%" PRIu64 "-%" PRIu64 " ", f->index, f->entry.index); break;
     case RAFT_FACT_CONFIGURATION: fprintf(out, "members=(%s) ", f->text); break;
+    case RAFT_FACT_LOG_END: fprintf(out, "leads-with=%" PRIu64 " ", f->index); break;
     default: fail();
     }
 }
@@ -409,7 +410,7 @@ static void indexes(void **state)
     gives(LINES("id=1 commit=-1 log=", "id=1 role=L commit=1 log=1:a"), "[1] end=0 1=1:a commit=1");
     gives(LINES("id=1 log=1:a 1:b", "id=1 commit=2 snapshot=2:1 log=2:c"),
           "[1] end=2 1=1:a 2=1:b commit=2 snapshot=2:1 3=2:c");
-    gives(LINES("id=1 term=0 role=L commit=1 log=0:a"), "[1] term=1 end=1 L 1=1:a commit=1");
+    gives(LINES("id=1 term=0 role=L commit=1 log=0:a"), "[1] term=1 end=1 L 1=1:a commit=1 leads-with=1");
     gives(LINES("id=1 log=1:a", "id=1 snapshot=5 log="), "[1] end=1 1=1:a unprinted=1-5");
 }
 
