@@ -44,9 +44,12 @@ ENDING='exit'
 ends 125 'before the test had ended' ./ending.test -test.run TestCommit
 cp ending.test renamed
 ends 125 'before the test had ended' ./renamed -test.run TestCommit
+ends 125 'before the test had ended' sh -c './renamed; true'
 for ENDING in pass helper; do
     ends 0 'healthy 1' ./renamed -test.run TestCommit
 done
+ENDING=late
+ends 0 'was skipped' ./ending.test -test.run TestCommit
 ENDING=skip
 ends 0 'was skipped' ./ending.test -test.run TestCommit
 expect 125 "$drd" explore -j 1 --runs 2 --json -- ./ending.test -test.run TestCommit

@@ -47,6 +47,8 @@ expect() {
     shift
     "$@" >out 2>err </dev/null || got=$?
     [ "$got" -eq "$status" ] || wrong "$*: status $got, wanted $status"
+    # DRD's own crash has the status of a refusal.
+    [ "$got" -ne 125 ] || [ "$1" != "$drd" ] || ! grep -q '^drd: DRD crashed with SIG' err || wrong "$*: DRD crashed"
 }
 
 # refuse STATUS WORDS COMMAND...: one line on stderr that fits WORDS (a shell pattern), nothing on stdout, no run file, no spool.

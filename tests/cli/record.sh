@@ -101,6 +101,12 @@ grep -q "node two ended by signal 9" err || wrong "the killed node is not told"
 [ "$(sed -n 's/.*fault \(.*\)/\1/p' log | tr '\n' ,)" = "cut one two,heal,pause two,resume two,kill two," ] || wrong "faults in the log: $(cat log)"
 expect 128 "$drd" record -o run.drd --procfile Procfile -- "$drd" fault kill nobody
 grep -q "no node nobody" err || wrong "unknown node"
+mkdir service
+printf '%s\n' 'a: echo "$NAME $PORT" >a.seen' 'b: printenv PORT' >service/Procfile
+printf '%s\n' NAME=alpha PORT=7000 >service/.env
+expect 0 "$drd" record -o run.drd --node c=true --procfile service/Procfile
+[ "$(cat a.seen)" = "alpha 7000" ] || wrong "a node of --procfile saw $(cat a.seen)"
+has '^b \| 7100$'
 
 # Ctrl-C ends the nodes and closes the run. A shell starts what is in the background with SIGINT ignored.
 for signal in INT TERM; do

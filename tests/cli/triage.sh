@@ -119,10 +119,10 @@ triage 1 --fingerprint "$(sed -n '/SIGABRT/s/ .*//p' known)" runs
 grep -q 'RUNS.*crash2.drd\|RUNS.*crash1.drd' out || wrong "no runs of the group"
 refuse 5 "drd: no run has the fingerprint 2:nothing" "$drd" triage --fingerprint 2:nothing runs
 
-# Among others, what is no run is listed and changes nothing.
+# Among others, what is no run is listed, and may have been any failure.
 head -c 1000 runs/green.drd >runs/cut.drd
 echo noise >runs/noise.drd
-triage 0 --known known runs
+triage 125 --known known runs
 grep -q '^NOT JUDGED  runs/cut.drd: damaged: truncated' out || wrong "a damaged run is not listed"
 grep -q '^NOT JUDGED  runs/noise.drd: not a DRD run' out || wrong "noise is not listed"
 
@@ -138,7 +138,7 @@ for ends in 0 3; do
             sleep 0.05
         done
         exit "$1"' sh "$ends"
-    triage $((ends / 3)) --json "runs/short$ends.drd" runs/green.drd
+    triage $((ends ? 1 : 125)) --json "runs/short$ends.drd" runs/green.drd
     [ $ends = 0 ] || kind_of short3 check
     [ $ends = 3 ] || kind_of short0 broken
     rm "runs/short$ends.drd"
@@ -199,7 +199,7 @@ triage 1 --markdown summary.md runs
 triage 1 --json --no-source "$here/../../traces"
 says '[.runs[] | select((.path | split("/") | last | rtrimstr(".drd")) as $class | .fingerprint | endswith("-" + $class) | not)]' '[]'
 says '[.groups[].count] | unique' '[1]'
-says '(.groups | length) == (.runs | length) and (.runs | length) >= 25' true
+says '([.groups[] | select(.kind != "check")] | length) == (.runs | length) and (.runs | length) >= 25' true
 # drd explain says the fingerprint to look for.
 jq -r '.runs[] | .path + " " + .fingerprint' out >named
 while read -r path fingerprint; do

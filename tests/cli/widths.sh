@@ -29,8 +29,9 @@ keeps_all blame T07.drd 2
 keeps_all log T07.drd
 script -qec "stty cols 80; '$drd' log T07.drd 2>err" /dev/null </dev/null | tr -d '\r' | cmp -s - out || wrong "a terminal differs"
 [ "$(COLUMNS='' "$drd" log T07.drd | grep -c '^ ')" -eq 0 ] || wrong "a pipe gets wrapped rows"
-keeps_all triage --no-source T07.drd
-"$drd" triage --no-source T07.drd | cmp -s - out || wrong "triage does not fit a log"
+set -- triage --no-source --fingerprint 4:3e79b4-T07 T07.drd
+keeps_all "$@"
+"$drd" "$@" | cmp -s - out || wrong "triage does not fit a log"
 
 # A command stays whole.
 long=$long-$long

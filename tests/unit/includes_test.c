@@ -92,7 +92,7 @@ static const struct arrow {
     {"proof", "fingerprint verdict store"},
     {"conclude",
      "steps proof question clients clues promise account hang fingerprint stall cause verdict autopsy raft states "
-     "source guess probe waits incident failure protocol simulate replay runner program store trace"},
+     "source guess probe waits tracer incident failure protocol simulate replay runner program store trace"},
     {"diff", "steps simulate replay raft protocol flow store trace"},
     {"doc", "source"},
     {"sections", "raft steps doc proof clues account hang cause verdict log program"},

@@ -145,18 +145,20 @@ size_t triage_new(const struct triage *t)
     return count;
 }
 
+bool triage_is_unacceptable(const struct triage_result *r)
+{
+    return run_outcome_of(r->kind) == RUN_UNCHECKED && !completion_is_left_out(r->completion);
+}
+
 int triage_exit(const struct triage *t)
 {
     if (triage_new(t))
         return DRD_EXIT_DIFFERS;
-    size_t left_out = 0; /* The test's own runner accepts these too. */
     for (size_t i = 0; i < t->runs; i++) {
-        const struct triage_result *r = &t->run[i].result;
-        if (r->has_error)
+        if (triage_is_unacceptable(&t->run[i].result))
             return DRD_EXIT_CANNOT;
-        left_out += completion_is_left_out(r->completion);
     }
-    return run_outcome_count(t->count, RUN_UNCHECKED) == t->runs && !left_out ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
+    return DRD_EXIT_OK;
 }
 
 /* --- words that all outputs share --- */

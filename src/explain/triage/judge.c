@@ -91,7 +91,8 @@ static void unreadable(struct triage_result *out, const char *path, struct drd_e
     io_error_check(e);
     *out->fingerprint = *out->word = '\0';
     out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
-    out->has_error = e->exit_code == DRD_EXIT_CANNOT;
+    out->has_error = true;
+    out->completion = COMPLETION_ASSUMED;
     broken_by(out, path, e);
 }
 
@@ -230,7 +231,7 @@ static struct completion_query query_of(const struct triage_watch *watcher)
 {
     if (watcher && watcher->question.test)
         return (struct completion_query){watcher->question.test, SKIPS_ALL};
-    return (struct completion_query){"", watcher ? watcher->skips : SKIPS_EARLY};
+    return (struct completion_query){"", watcher ? watcher->skips : SKIPS_UNPRINTED};
 }
 
 static enum completion completion_of(const struct judged *j, const struct conclusion_run *run)
@@ -398,7 +399,8 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
     struct triage_result *out = j->out;
     memset(out, 0, sizeof *out); /* The cache stores the padding too. */
     out->kind = TRIAGE_CHECK;
-    out->is_other = out->has_others = out->located = out->red = true;
+    out->is_other = out->has_others = out->located = true;
+    out->red = !test->is_cut_off;
     out->judged = first->judged;
     out->raft_seen.reach = first->raft_seen.reach;
     out->raft_seen.need = first->raft_seen.need;
@@ -409,6 +411,8 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
     memcpy(out->started, first->started, sizeof out->started);
     memcpy(out->command, first->command, sizeof out->command);
     memcpy(out->commit, first->commit, sizeof out->commit);
+    if (test->may_follow)
+        text_copy("it follows a violation, but DRD saw no link between the two", out->note, sizeof out->note);
     fingerprint_take_over(out, &test->fingerprint);
     text_copy(test->aliases, out->aliases, sizeof out->aliases);
     text_copy(test->weak_aliases, out->weak_aliases, sizeof out->weak_aliases);

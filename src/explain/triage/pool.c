@@ -13,6 +13,7 @@
 #include "util/consulted.h"
 #include "util/large_pages.h"
 #include "util/temporary.h"
+#include "util/text.h"
 #include "util/workers.h"
 
 #define SECONDS 600 /* for one run */
@@ -165,6 +166,21 @@ bool triage_judge_all(struct triage *t, unsigned jobs, const char *cache, triage
         triage_cache_prune(cache, time(NULL), TRIAGE_CACHE_NAMES);
     free(p.item);
     return good;
+}
+
+void triage_judge_apart(const char *path, struct triage_result *out)
+{
+    struct drd_error e = {0};
+    struct triage_run *run = xcalloc(1, sizeof *run);
+    struct pool p = {.item = &run, .items = 1};
+    text_copy(path, run->path, sizeof run->path);
+    if (!run_pool(&p, 1, NULL, NULL, &e)) {
+        run->result = (struct triage_result){.kind = TRIAGE_BROKEN, .has_error = true};
+        text_copy(e.message, run->result.note, sizeof run->result.note);
+    }
+    *out = run->result;
+    free(run->other);
+    free(run);
 }
 
 void triage_cache_fill(char **path, size_t paths)

@@ -111,6 +111,8 @@ static void print_what(const struct triage_group *g, FILE *out)
     print_row("RUN", r->shown.story, out);
     print_tests(g, out);
     print_also(r, out);
+    if (r->is_other)
+        print_row("NOTE", r->note, out);
     if (*r->shown.cause) {
         print_label("CAUSE", out);
         escape_terminal(r->shown.cause, out);

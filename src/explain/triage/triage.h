@@ -69,7 +69,7 @@ struct triage_result {
     bool located;                         /* location was looked for */
     char node[64], event[96];             /* where a replay is to stop, "" for none */
     char rule_event[96];                  /* where the rule was broken that stands in the fingerprint; "" none */
-    char note[520];                       /* of a broken run why; else what DRD could not see */
+    char note[520];                       /* of a broken run why; else what DRD could not see or link */
     char started[40];                     /* RFC 3339 */
     char test[160];                       /* that failed, as its runner calls it; "" */
     char place[300];                      /* "cluster_test.go:722", as it was printed; "" */
@@ -241,6 +241,8 @@ size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *
 typedef void (*triage_progress)(void *context, uint64_t done, uint64_t total); /* may be NULL */
 bool triage_judge_all(struct triage *t, unsigned jobs, const char *cache, triage_progress progress, void *context,
                       struct drd_error *e);
+/* The first result of one run, without the cache. A worker finds it, so the caller survives a crash in the check. */
+void triage_judge_apart(const char *path, struct triage_result *out);
 /* Sets the result of a run whose worker ended before it had checked the run. */
 struct worker_end;
 void triage_result_died(struct triage_result *out, const struct worker_end *end);
@@ -293,6 +295,8 @@ bool triage_is_failure(const struct triage *t, const struct triage_group *g);
 const char *triage_group_proof(const struct triage_group *g);
 enum triage_kind triage_group_kind(const struct triage_group *g);
 /* 0 nothing new, 1 new failures, 125 no run could be judged, or one has an error. */
+/* Whether the run is unchecked in a way that forbids status 0. Runners accept a skipped test, and so does DRD. */
+bool triage_is_unacceptable(const struct triage_result *r);
 int triage_exit(const struct triage *t);
 /* The line to copy that shows it again. */
 void triage_reproduce(const struct triage_run *r, char *out, size_t size);

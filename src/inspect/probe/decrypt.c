@@ -6,6 +6,7 @@
 #include "replay/replay.h"
 #include "store/mask.h"
 #include "store/origin.h"
+#include "tracer/tracer.h"
 #include "util/alloc.h"
 
 struct decryption {
@@ -57,6 +58,8 @@ static bool secrets_check(const struct decryption *d, struct drd_error *e)
     const bool has_failed = is_safe && !(replay && replay_run(replay, e));
     is_safe = is_safe && !has_failed && replay_verdict(replay) == DRD_EXIT_OK;
     replay_destroy(replay);
+    if (has_failed && e->exit_code > DRD_EXIT_FATAL)
+        tracer_interrupt((int)e->exit_code - DRD_EXIT_FATAL);
     free(wanted);
     if (has_failed || is_safe)
         return is_safe;

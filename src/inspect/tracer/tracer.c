@@ -460,7 +460,7 @@ int tracer_interruption(void)
 }
 
 /* A command with a handler ends in its own way. */
-static void interruption_pass_on(int signo)
+void tracer_interrupt(int signo)
 {
     struct sigaction action;
     if (!signo)
@@ -533,7 +533,7 @@ void tracer_destroy(struct tracer *t)
     if (t->replay)
         session_end(t->replay);
     if (!t->options.wants_pause)
-        interruption_pass_on(t->last_signal);
+        tracer_interrupt(t->last_signal);
     replay_destroy(t->replay);
     checkpoints_forget(t);
     hooks_destroy(t->hooks);

@@ -127,6 +127,7 @@ bool tracer_any_failed(void);
 /* The signal, such as SIGINT, that would have ended this process if a tracer had not taken it; or 0. No tracer opens
  * after it. */
 int tracer_interruption(void);
+void tracer_interrupt(int signo); /* For a signal that another kind of replay has taken. Accepts 0. */
 
 /* False on arm64 and for runs of format 2. There a thread in a call shows registers inside DRD's code, which has
  * unwind tables, and `call` is -1. tracer_reverse and tracer_step_back fail, and arm64 has no watchpoints. */

@@ -42,6 +42,7 @@
 #include "store/redact.h"
 #include "store/watch_setting.h"
 #include "store/workload_index.h"
+#include "tracer/tracer.h"
 #include "util/alloc.h"
 #include "util/io_error.h"
 #include "util/text.h"
@@ -508,6 +509,8 @@ bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c,
 static bool reading_end(struct conclusion *c, bool good, unsigned wanted, struct drd_error *e)
 {
     const bool is_shown = (wanted & CONCLUSION_ACCOUNT) && !(wanted & CONCLUSION_QUIET);
+    if (good && tracer_interruption()) /* The analyses went on without their replays, which may hide any failure. */
+        good = error_set(e, (enum drd_exit)(128 + tracer_interruption()), "interrupted");
     if (good && is_shown && c->kind < CONCLUSION_RULE)
         return true;
     if (io_error_check(e) && good)
@@ -573,7 +576,7 @@ static bool read_rest(struct conclusion *c, const struct conclusion_run *run, un
     if (good) {
         states_conclude(c, run, wanted);
         choose_failure(c);
-        pass_conclude(c, run, query ?: &(struct completion_query){"", SKIPS_EARLY});
+        pass_conclude(c, run, query ?: &(struct completion_query){"", SKIPS_UNPRINTED});
     }
     if (good && c->verdict.account)
         choose_cause(&c->verdict);

@@ -164,8 +164,8 @@ static bool site_extend(const struct conclusion *c, const struct conclusion_run 
 
 /* ---- crashes beside the failure ---- */
 
-/* A node aborts or panics on purpose if it notices broken data, and then it may never recover. Those are signs of the
- * run's failure, which known fingerprints stand for. */
+/* A node aborts or panics on purpose if it notices broken data, and then it may never recover. So a broken promise
+ * stands for those deaths. A violation stands for none, because nothing shows that it caused them. */
 static bool is_part_of_failure(const struct conclusion *c, const struct conclusion_run *run,
                                const struct store_process *p)
 {
@@ -176,7 +176,7 @@ static bool is_part_of_failure(const struct conclusion *c, const struct conclusi
     const bool may_be_failpoint = status == SIGKILL && !v->is_service; /* A test need not restart that node. */
     if (WIFSIGNALED(status) && WTERMSIG(status) != SIGABRT && !may_be_failpoint)
         return false;
-    return v->finding || (v->promise && (!v->is_service || v->promise->is_about_progress));
+    return v->promise && (!v->is_service || v->promise->is_about_progress);
 }
 
 /* A node may crash at each of its starts, and each site costs a replay. */

@@ -265,8 +265,7 @@ static void test_add(struct conclusion *c, const struct conclusion_run *run, con
     other_add(&c->verdict, &test);
 }
 
-static void violation_add(struct conclusion *c, const struct conclusion_run *run, const struct verdict *v,
-                          const struct failure_item *item)
+static void violation_add(struct conclusion *c, const struct verdict *v, const struct failure_item *item)
 {
     struct failed_test other = {.item = item};
     struct verdict_fingerprint alias;
@@ -274,10 +273,6 @@ static void violation_add(struct conclusion *c, const struct conclusion_run *run
     fingerprint_raft(v, &other.fingerprint);
     if (fingerprint_raft_alias(v, &alias))
         fingerprint_aliases_join(&other.fingerprint, other.aliases, &alias, "");
-    if (item) { /* Earlier releases listed only the test. */
-        const struct failed_test test = test_make(c, run, item);
-        fingerprint_aliases_join(&other.fingerprint, other.aliases, &test.fingerprint, test.aliases);
-    }
     if (verdict_stop(v, &at))
         verdict_event(v, &at, other.event, sizeof other.event);
     if (other_add(&c->verdict, &other))
@@ -314,7 +309,7 @@ static void violations_add(struct conclusion *c, const struct conclusion_run *ru
         if (item && may_share_test(c, i) && !test_begin(run, item) && !text_starts(c->model->cluster[i].id, "Test"))
             item = NULL;
         *explained |= item_bit(c, item);
-        violation_add(c, run, v, item);
+        violation_add(c, v, item);
 
         const bool has_failed_first_test = item == c->failure.item && !subject_precedes(c, run, v);
         if (c->verdict.is_violation_apart && item && has_failed_first_test)
@@ -340,7 +335,7 @@ static void promise_separate(struct conclusion *c, const struct conclusion_run *
     struct verdict *violation = xmalloc(sizeof *violation);
     for (size_t i = 0; i < c->model->clusters; i++) {
         if (verdict_of_cluster(violation, v, i, run->store))
-            violation_add(c, run, violation, NULL);
+            violation_add(c, violation, NULL);
     }
     free(violation);
 }
@@ -452,11 +447,10 @@ static void tests_add(struct conclusion *c, const struct conclusion_run *run, ui
     }
 }
 
-/* A violation, a stall or a node's crash stands for all errors of the test that it has failed. */
+/* A stall or a node's crash stands for all errors of the test that it has failed. */
 static void further_errors_add(struct conclusion *c, const struct conclusion_run *run, uint64_t explained)
 {
-    const bool has_cause = c->kind == CONCLUSION_VIOLATION || stalls_failure(c->verdict.stalls);
-    const uint64_t covered = has_cause ? explained : explained & ~item_bit(c, c->item);
+    const uint64_t covered = stalls_failure(c->verdict.stalls) ? explained : explained & ~item_bit(c, c->item);
     for (size_t i = 0; i < c->failure.furthers; i++) {
         const struct failure_item *error = &c->failure.further[i];
         if (covered & item_bit(c, failure_first_of_test(&c->failure, error)))
@@ -466,6 +460,39 @@ static void further_errors_add(struct conclusion *c, const struct conclusion_run
         if (!strstr(other.aliases, c->verdict.fingerprint.value)) /* The run's name may include a broken rule. */
             other_add(&c->verdict, &other);
     }
+}
+
+static bool has_crash_listed(const struct verdict *v)
+{
+    for (const struct failed_test *t = v->other; t < v->other + v->others; t++) {
+        if (*t->crash)
+            return true;
+    }
+    return false;
+}
+
+static void follower_add(struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item)
+{
+    struct failed_test test = test_make(
+        c, run,
+        item ?: &(struct failure_item){.process = c->failure.command.process, .event = c->failure.command.event});
+    test.item = item;
+    test.may_follow = true;
+    other_add(&c->verdict, &test);
+}
+
+/* A violation came before these tests failed. That order is no link, because a passing run may have the violation too.
+ * So they keep the fingerprints that they would have without it. A node's crash stands for a failed script. */
+static void followers_add(struct conclusion *c, const struct conclusion_run *run, uint64_t tests)
+{
+    bool has_test = false;
+    for (const struct failure_item *item = c->failure.item; item < c->failure.item + c->failure.items; item++) {
+        has_test |= is_test(c, run, item);
+        if (tests & item_bit(c, item) || (item == c->item && is_test(c, run, item)))
+            follower_add(c, run, item);
+    }
+    if (!has_test && !has_crash_listed(&c->verdict))
+        follower_add(c, run, c->failure.items ? c->failure.item : NULL);
 }
 
 void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run)
@@ -489,12 +516,22 @@ void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *ru
     if (c->item && (*c->item->test || is_named_by_cluster))
         c->item = test;
     tests_add(c, run, explained);
-    further_errors_add(c, run, explained);
+    const bool is_violation = c->kind == CONCLUSION_VIOLATION && c->verdict.finding;
+    if (is_violation)
+        followers_add(c, run, explained);
+    further_errors_add(c, run, is_violation ? 0 : explained);
     if (!workload_is_present(&c->failure.workload))
         steps_add(c, run);
     if (c->failure.items == FAILURE_ITEMS && c->failure.more)
         unlisted_add(&c->verdict);
     failed_tests_separate(c);
+}
+
+void failed_tests_add_cut_off(struct verdict *v)
+{
+    struct failed_test cut_off = {.is_cut_off = true};
+    fingerprint_make("the test's program exited before the test had ended", "CHECK", &cut_off.fingerprint);
+    other_add(v, &cut_off);
 }
 
 /* ---- names ---- */

@@ -14,6 +14,8 @@ struct failed_test {
     const struct workload_line *promise; /* not NULL: it is no test, but this broken promise */
     const struct failure_step *step;     /* not NULL: `item` is of this step, and of no test */
     bool is_further;                     /* `item` is not the first error of its test */
+    bool may_follow;                     /* A violation may have caused it, but DRD has seen no link. */
+    bool is_cut_off;                     /* It is a test that did not end, in a command that exited with 0. */
     struct verdict_fingerprint fingerprint;
     char aliases[FINGERPRINT_ALIASES];
     char event[96];                         /* at which its message was written; or "" */
@@ -24,6 +26,8 @@ struct failed_test {
 /* Fills in c->verdict.other and other_violation, once the kind of the conclusion is final. No two failures have the
  * same fingerprint. */
 void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run);
+/* Lists a test that was cut off in a run which has failed anyway. */
+void failed_tests_add_cut_off(struct verdict *v);
 /* Whether the violation of c->verdict has failed no test, and is not why the command failed. */
 bool failed_tests_exclude_violation(const struct conclusion *c, const struct conclusion_run *run);
 /* `old` is the same run, read by an earlier rule. Each of its fingerprints becomes an alias of the same failure. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "cause/library.h"
+#include "conclude/failed_tests.h"
 #include "util/alloc.h"
 
 void pass_end_note(struct conclusion *c, struct store *s)
@@ -45,8 +46,14 @@ void pass_conclude(struct conclusion *c, const struct conclusion_run *run, const
 {
     struct verdict *v = &c->verdict;
     pass_decide(c);
-    if (v->outcome != RUN_PASSED || c->exit_status) /* Under faults inside its process, a test may fail in a pass. */
+    if (v->outcome == RUN_UNCHECKED || c->exit_status) /* Under faults inside its process, a test may fail in a pass. */
         return;
+    if (v->outcome == RUN_FAILED) { /* The failure may be known, and must not make the missing checks acceptable. */
+        const struct completion_query printed = {"", SKIPS_PRINTED};
+        if (!conclusion_is_red(c) && completion_read(c, run, &printed) == COMPLETION_CUT_OFF)
+            failed_tests_add_cut_off(v);
+        return;
+    }
 
     v->record.completion = completion_read(c, run, q);
     if (completion_doubt(v->record.completion))

@@ -69,9 +69,16 @@ bool verdict_has_lost_source(const struct verdict *v)
     return gap && (gap->kind == GAP_PROBE_FILE || gap->kind == GAP_STATE_LINES);
 }
 
+bool verdict_lacks_end(const struct verdict *v)
+{
+    return v->record.completion == COMPLETION_CUT_OFF || verdict_gap(v, GAP_UNFINISHED);
+}
+
 bool verdict_has_error(const struct verdict *v)
 {
-    return verdict_has_lost_source(v) || (v->outcome == RUN_UNCHECKED && verdict_gap(v, GAP_PROBE_REPLAY));
+    if (v->outcome != RUN_UNCHECKED)
+        return false;
+    return verdict_has_lost_source(v) || verdict_gap(v, GAP_PROBE_REPLAY) || verdict_lacks_end(v);
 }
 
 const char *verdict_problem(const struct verdict *v)

@@ -22,8 +22,9 @@ enum completion {
     COMPLETIONS
 };
 
-/* Which skips are found. Go prints none without -test.v, so they cost a replay. */
-enum skip_search { SKIPS_PRINTED, SKIPS_EARLY, SKIPS_ALL };
+/* Which skips are found. Go prints none without -test.v, so they cost a replay. SKIPS_ALL also replays with that
+ * flag, to see that one test has run. */
+enum skip_search { SKIPS_PRINTED, SKIPS_UNPRINTED, SKIPS_ALL };
 
 /* The test's own runner accepts such a run, so the gates do too. They only do not count it as a pass. */
 static inline bool completion_is_left_out(enum completion completion)

@@ -146,7 +146,9 @@ const char *verdict_unchecked(const struct verdict *v);
 bool verdict_is_unplanned(const struct verdict *v);
 /* The run is unchecked because the project's own probe file or state lines did not work. */
 bool verdict_has_lost_source(const struct verdict *v);
-/* The same, or DRD could not replay the run on this machine. No gate may pass then. */
+/* The test's program exited in mid-test, or the recorder was killed. So the rest of the test may have failed. */
+bool verdict_lacks_end(const struct verdict *v);
+/* The run is unchecked for one of these two reasons, or DRD could not replay it on this machine. No gate may pass. */
 bool verdict_has_error(const struct verdict *v);
 /* Why a Raft that the program seems to have was not read, or not to its end; NULL: nothing suggests that. */
 const char *verdict_problem(const struct verdict *v);

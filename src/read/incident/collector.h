@@ -162,9 +162,6 @@ bool collector_is_gone(const struct collector *c, const struct store_process *p,
 /* Another process that holds the lock or the other end of the descriptor. NULL: there is none. */
 const struct store_process *collector_holder(const struct collector *c, const struct store_process *p,
                                              int64_t descriptor, enum flow_holding what);
-/* The strings of "argv" or "env" in a TRACE_START. */
-void collector_each_word(const struct trace_event *start, const char *key,
-                         void (*each)(void *context, const char *word), void *context);
 void lives_see(struct collector *c, const struct store_process *p, const struct trace_event *event);
 void lives_finish(struct collector *c, uint64_t end);
 

@@ -7,6 +7,7 @@
 
 #include "incident/collector.h"
 #include "trace/numbers.h"
+#include "trace/start.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -110,22 +111,6 @@ static uint64_t pid_key(const struct store_process *p, int64_t pid)
     return (uint64_t)p->host << 32 | (uint32_t)pid;
 }
 
-void collector_each_word(const struct trace_event *start, const char *key,
-                         void (*each)(void *context, const char *word), void *context)
-{
-    struct unpack u;
-    if (!trace_map_find(start->field_bytes[0], key, &u) || u.type != UNPACK_ARRAY || !u.data)
-        return;
-
-    const uint8_t *end = u.data + u.length;
-    const uint8_t *p = unpack_next(u.data, end, &u);
-    for (uint32_t left = u.count; p && left && (p = unpack_next(p, end, &u)) && u.type == UNPACK_STR; left--) {
-        char *word = xstrndup((const char *)u.data, u.length);
-        each(context, word);
-        free(word);
-    }
-}
-
 static void add_word(void *context, const char *word)
 {
     char *line = context;
@@ -140,7 +125,7 @@ static void see_program(struct collector *c, const struct store_process *p, cons
     struct incident *i = records_fold(c, INCIDENT_PROGRAM, p, key, &at);
     char line[INCIDENT_TEXT] = "";
     if (at.time <= i->at.time + MILLISECONDS(1000))
-        collector_each_word(event, "argv", add_word, line);
+        trace_each_word(event, "argv", add_word, line);
     if (*line)
         text_copy(line, i->text, sizeof i->text);
 }

@@ -6,6 +6,7 @@
 #include "log/complaints.h"
 #include "incident/collector.h"
 #include "incident/setting_pairs.h"
+#include "trace/start.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -95,9 +96,9 @@ void settings_see_start(struct collector *c, const struct store_process *p, cons
     state->settings = xcalloc(1, sizeof *state->settings);
     struct arguments arguments = {.all = state->settings};
     setting_add(state->settings, INCIDENT_FROM_PROGRAM, "", 0, p->exe, strlen(p->exe));
-    collector_each_word(event, "argv", see_argument, &arguments);
+    trace_each_word(event, "argv", see_argument, &arguments);
     option_finish(&arguments, "");
-    collector_each_word(event, "env", see_variable, state->settings);
+    trace_each_word(event, "env", see_variable, state->settings);
 }
 
 /* ---- files ---- */

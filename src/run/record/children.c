@@ -23,6 +23,7 @@ bool child_prepare_node(struct child *c, const struct recorder_node *node, struc
 {
     c->pidfd = -1;
     c->name = node->name;
+    c->port = node->port;
     c->argv = launch_words(node->command);
     if (!c->argv) {
         c->argv = calloc(4, sizeof *c->argv);
@@ -74,8 +75,8 @@ bool child_start(struct child *c, const struct child_setting *setting, unsigned 
     int descriptor[2] = {-1, -1};
     enum spool_reason reason = launch_refuses(c->path);
     const char *spool = setting->directory >= 0 ? MAILBOX_SPOOL_DIR : setting->spool->dir;
-    char **environment = reason ? launch_environment_back(setting->environment, setting->shim, spool, setting->control, c->name)
-                                : launch_environment(setting->environment, c->name);
+    char **environment = reason ? launch_environment_back(setting->environment, setting->shim, spool, setting->control, c->name, c->port)
+                                : launch_environment(setting->environment, c->name, c->port);
     if (!environment)
         return error_set(e, DRD_EXIT_CANNOT, "out of memory");
     bool ok = !c->name || make_outputs(c, setting, index, descriptor, e);

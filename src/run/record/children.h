@@ -16,6 +16,7 @@ struct child {
     bool running;
     int status;         /* as waitpid(2) gives it */
     const char *name;   /* of a node; NULL: the command */
+    long port;          /* as in struct recorder_node */
     char **argv;
     bool own_argv;
     char path[4096];

@@ -171,19 +171,27 @@ static char **checked(char **words, size_t count)
     return words;
 }
 
-char **launch_environment(char *const *from, const char *node)
+char **launch_environment(char *const *from, const char *node, long port)
 {
     extern char **environ;
     char *const *own = from ? from : environ;
     size_t count = 0, n = 0;
     while (own[count])
         count++;
-    char **out = calloc(count + 3, sizeof *out);
-    for (size_t i = 0; out && i < count; i++)
-        if (!text_starts(own[i], "OPENSSL_ia32cap=") && !(node && text_starts(own[i], SPOOL_ENV_NODE "=")))
-            out[n++] = strdup(own[i]);
+    char **out = calloc(count + 4, sizeof *out);
     if (!out)
         return NULL;
+    for (size_t i = 0; i < count; i++) {
+        const bool is_old_node = node && text_starts(own[i], SPOOL_ENV_NODE "=");
+        const bool is_old_port = port && text_starts(own[i], "PORT=");
+        if (!text_starts(own[i], "OPENSSL_ia32cap=") && !is_old_node && !is_old_port)
+            out[n++] = strdup(own[i]);
+    }
+    if (port) {
+        char variable[32];
+        snprintf(variable, sizeof variable, "PORT=%ld", port);
+        out[n++] = strdup(variable);
+    }
     if (node)
         out[n++] = entry(SPOOL_ENV_NODE, node, "", NULL);
     out[n++] = strdup(OWN_IA32CAP);
@@ -191,9 +199,9 @@ char **launch_environment(char *const *from, const char *node)
 }
 
 char **launch_environment_back(char *const *from, const char *shim, const char *spool, const char *control,
-                               const char *node)
+                               const char *node, long port)
 {
-    char **own = launch_environment(from, node), **out;
+    char **own = launch_environment(from, node, port), **out;
     size_t count = 0, n = 0;
     while (own && own[count])
         count++;

@@ -41,11 +41,11 @@ struct launch {
 pid_t launch_start(const struct launch *l, struct drd_error *e);
 
 /* The environment of recorded programs: `from`, NULL: environ, but that OpenSSL does without the processor's chance. `node` is DRD_NODE or
- * NULL. Free with words_free. */
-char **launch_environment(char *const *from, const char *node);
+ * NULL, and `port` is PORT or 0. Free with words_free. */
+char **launch_environment(char *const *from, const char *node, long port);
 /* The same for a program that goes unrecorded: what it starts finds the way back (preload/back.c). */
 char **launch_environment_back(char *const *from, const char *shim, const char *spool, const char *control,
-                               const char *node);
+                               const char *node, long port);
 /* The other way round: what it was made from, of `count` words of such an environment. In place; returns how many are left. */
 size_t launch_environment_before(char **word, size_t count);
 

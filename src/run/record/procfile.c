@@ -71,7 +71,7 @@ bool node_list_add(struct node_list *l, const char *text, char separator, struct
     if (!item)
         return error_set(e, DRD_EXIT_CANNOT, "out of memory");
     l->item = item;
-    item[l->count] = (struct recorder_node){strndup(text, length), strdup(command)};
+    item[l->count] = (struct recorder_node){.name = strndup(text, length), .command = strdup(command)};
     return (item[l->count].name && item[l->count++].command) || error_set(e, DRD_EXIT_CANNOT, "out of memory");
 }
 
@@ -103,11 +103,6 @@ static bool lines_read(struct node_list *l, const char *path, void (*warn)(const
     return ok;
 }
 
-bool procfile_read(struct node_list *l, const char *path, struct drd_error *e)
-{
-    return lines_read(l, path, NULL, e);
-}
-
 bool command_builds(const char *command, bool any)
 {
     static const char *const runner[] = {"go run ", "cargo run", "mvn ", "./mvnw ", "gradle ", "./gradlew ", NULL};
@@ -128,6 +123,16 @@ static bool has_program(const char *directory, const char *command)
     return length < PATH_MAX && !access(path, X_OK);
 }
 
+/* foreman runs the lines in the Procfile's directory, and goreman in the current one. */
+static void directory_choose(struct procfile *p, const char *path)
+{
+    char copy[PATH_MAX];
+    snprintf(copy, sizeof copy, "%s", path);
+    const char *own = dirname(copy);
+    const char *first = p->lines.item->command;
+    snprintf(p->directory, sizeof p->directory, "%s", has_program(".", first) && !has_program(own, first) ? "." : own);
+}
+
 bool procfile_open(struct procfile *p, const char *path, void (*warn)(const char *text), struct drd_error *e)
 {
     if (!lines_read(&p->lines, path, warn ? warn : warning_ignore, e))
@@ -137,12 +142,7 @@ bool procfile_open(struct procfile *p, const char *path, void (*warn)(const char
     if (p->lines.count == 1 && !strcmp(p->lines.item->name, PROCFILE_RELEASE))
         return error_set(e, DRD_EXIT_USAGE, "%s: has only a release line; add a line for each node", path);
 
-    /* foreman runs the lines in the Procfile's directory, and goreman in the current one. */
-    char copy[PATH_MAX];
-    snprintf(copy, sizeof copy, "%s", path);
-    const char *own = dirname(copy);
-    const char *first = p->lines.item->command;
-    snprintf(p->directory, sizeof p->directory, "%s", has_program(".", first) && !has_program(own, first) ? "." : own);
+    directory_choose(p, path);
     return true;
 }
 
@@ -151,4 +151,19 @@ long procfile_port(const struct procfile *p, const struct recorder_node *line)
     const char *given = getenv("PORT");
     const long first = given ? strtol(given, NULL, 10) : 0;
     return (first > 0 && first <= UINT16_MAX ? first : PORT_FIRST) + PORT_STEP * (line - p->lines.item);
+}
+
+bool procfile_read(struct node_list *l, const char *path, void (*warn)(const char *text), struct drd_error *e)
+{
+    const size_t first = l->count;
+    if (!lines_read(l, path, NULL, e))
+        return false;
+
+    struct procfile p = {.lines = {l->item + first, l->count - first}};
+    directory_choose(&p, path);
+    if (!dotenv_export(p.directory, warn, e)) /* It may set the first port. */
+        return false;
+    for (size_t i = 0; i < p.lines.count; i++)
+        p.lines.item[i].port = procfile_port(&p, &p.lines.item[i]);
+    return true;
 }

@@ -10,6 +10,7 @@
 
 struct recorder_node {
     char *name, *command;
+    long port; /* its $PORT; 0: the variable stays as it is */
 };
 
 struct node_list {
@@ -20,7 +21,8 @@ struct node_list {
 void node_list_fini(struct node_list *l);
 /* Add NAME=CMD or "name: command", by `separator`. */
 bool node_list_add(struct node_list *l, const char *text, char separator, struct drd_error *e);
-bool procfile_read(struct node_list *l, const char *path, struct drd_error *e);
+/* For --procfile: adds the nodes with their ports, and exports .env as dotenv_export does. */
+bool procfile_read(struct node_list *l, const char *path, void (*warn)(const char *text), struct drd_error *e);
 
 #define PROCFILE_NODES 16 /* lines of a service, at most */
 #define PROCFILE_RELEASE "release" /* This line is no node. It runs once, after the others have started. */

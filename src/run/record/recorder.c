@@ -1093,9 +1093,9 @@ static void end_run(struct recorder *r, struct recorder_result *result)
     warn_of_missing(r);
     if (stat(r->path, &st) == 0)
         result->file_size = (uint64_t)st.st_size;
-    if (result->exit_code == 0 && !r->broken && r->options->finds_failed_test)
-        result->has_failed_test = r->options->finds_failed_test(r->store);
-    result->kept = !r->options->keep_failures_only || result->exit_code != 0 || result->has_failed_test;
+    if (result->exit_code == 0 && !r->broken && r->options->notes_failed_test)
+        r->options->notes_failed_test(r->store);
+    result->kept = true;
 }
 
 static void on_walk(uv_handle_t *handle, void *context)

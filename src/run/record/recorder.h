@@ -38,8 +38,8 @@ struct recorder_options {
     struct node_list nodes;    /* programs that the recorder starts and stops itself */
     const char *only;          /* globs on program or node names, a line each, or NULL */
     const char *sample;        /* the value of PASSED_SAMPLE_FACT (store/passed.h); NULL: the run is no sample */
-    bool keep_failures_only;   /* delete the run where the command exits 0 */
-    bool (*finds_failed_test)(struct store *run); /* NULL, or asked if the command exits 0: true keeps the run */
+    bool keep_failures_only;   /* The caller packs the run or deletes it. */
+    bool (*notes_failed_test)(struct store *run); /* NULL, or called if the command exits with 0 */
     uint64_t max_size;         /* bytes; 0: none */
     bool carries;              /* the run is for keeps: it gets what recorded it */
     bool strict;               /* what cannot be recorded is an error */
@@ -65,7 +65,6 @@ struct recorder_result {
     int exit_code;             /* for the program: the command's own, or one of enum drd_exit */
     bool cannot_write;         /* recorder_run failed since no place has room for the spool */
     struct drd_error failure;  /* why the world came to an end by itself; exit_code 0: it did not */
-    bool has_failed_test;      /* although the command exited with 0 */
     bool kept;                 /* the run file is there */
     char aside[PATH_MAX];      /* where the run is now that was there before, "" if none was */
     struct run_summary summary;

@@ -30,6 +30,7 @@ enum {
     SHOWS_OPENING = 1 << 15,   /* The process will print a line with SHOWS_CLOSING, unless a test makes it exit. */
     SHOWS_CLOSING = 1 << 16,
     SHOWS_ABANDONED = 1 << 17, /* A test has ended the session of pytest. */
+    SHOWS_NAMES = 1 << 18,     /* A Go test program runs with -test.v. */
     SHOWS_LEFT_OUT = SHOWS_SKIPPED | SHOWS_NO_TESTS | SHOWS_SUMMARY,
 };
 

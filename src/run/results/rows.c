@@ -26,7 +26,7 @@ static const struct results_row rows[RESULTS_RUNNERS][ROWS_MOST] = {
         {"--- FAIL: %T", 0, ROW_FAIL, GO_MARKER},
         {"--- PASS: %T", SHOWS_RAN, ROW_PASS, GO_MARKER},
         {"--- SKIP: %T", SHOWS_SKIPPED, ROW_SKIP, GO_MARKER},
-        {"=== RUN %T", SHOWS_BEGAN, ROW_BEGIN, GO_MARKER},
+        {"=== RUN %T", SHOWS_BEGAN | SHOWS_NAMES, ROW_BEGIN, GO_MARKER},
         {"=== PAUSE %T", 0, ROW_PAUSE, GO_MARKER},
         {"=== CONT %T", 0, ROW_RESUME, GO_MARKER},
         {"=== NAME~{%A}", 0, ROW_SPEAK, GO_MARKER},

@@ -7,15 +7,16 @@
 #include "results/lines.h"
 #include "runner/gradle_whole.h"
 #include "runner/internal.h"
+#include "runner/silent.h"
 #include "store/descriptors.h"
 #include "trace/copied.h"
 #include "trace/numbers.h"
+#include "util/alloc.h"
 #include "util/buffer.h"
 #include "util/text.h"
 
 #define TEXT_MOST (4u << 20)
 #define ENDS_TESTS (SHOWS_CLOSING | SHOWS_COMPLETE | SHOWS_TROUBLE)
-#define RUNNER_WORDS 5 /* "uv run python -m pytest" */
 #define PYTEST_NO_TESTS "5"
 
 struct reading {
@@ -27,8 +28,10 @@ struct reading {
     bool has_parent_ending; /* a process printed something else after its last child had ended */
     bool skips_nodes;
     bool is_open;    /* The current process has begun its tests, and has not reported their end. */
+    bool has_opened; /* It has been open at some time. */
     bool is_filter;  /* It read its standard input before it printed, so it may pass on a part of a runner's lines. */
     bool is_cut_off; /* A process exited with 0 while it was open. */
+    struct silent_runner silent; /* of the current process */
 };
 
 static void line_see(void *context, const struct lines *lines, const char *line)
@@ -38,6 +41,7 @@ static void line_see(void *context, const struct lines *lines, const char *line)
     if (*line) {
         results_tally_line(&r->tally, line);
         r->has_printed = true;
+        r->has_opened |= r->is_open;
         r->is_open = (r->is_open || r->tally.last & SHOWS_OPENING) && !(r->tally.last & ENDS_TESTS);
     }
 }
@@ -79,7 +83,7 @@ static bool is_of_interest(const void *context, int32_t call)
 {
     const struct reading *r = context;
     if (call == SYS_read)
-        return r->skips_nodes && !r->has_printed && !r->is_filter;
+        return r->skips_nodes && ((!r->has_printed && !r->is_filter) || silent_runner_wants_reads(&r->silent));
     return is_write(call) || is_wait(call) || descriptors_wants(call);
 }
 
@@ -88,11 +92,14 @@ static void process_read(struct reading *r, struct store *run, struct descriptor
     struct lines lines[2] = {0};
     struct trace_event event;
     bool has_waited = false;
-    r->has_printed = r->is_open = r->is_filter = false;
+    r->has_printed = r->is_open = r->has_opened = r->is_filter = false;
+    silent_runner_fini(&r->silent);
     struct stream *st = stream_open(run, process, NULL);
     while (st && stream_next_wanted(st, &event, is_of_interest, r, NULL) == 1) {
         r->is_filter |= event.code == SYS_read && event.argument[0] == STDIN_FILENO && event.result > 0;
         descriptors_see(descriptors, &event);
+        silent_runner_see(&r->silent, &event);
+        r->is_open |= event.code == TRACE_START && r->silent.is_quiet_pytest;
         struct trace_bytes printed = {0};
         const int output = output_of(descriptors, &event, &printed);
         if (output && r->text)
@@ -129,16 +136,28 @@ static struct reading run_read(struct store *run, struct reading r)
 
     /* The output of a copy does not count, but its children inherit its descriptors. The text has it all, because
      * a TestMain may run the tests in a copy. */
-    struct reading ignored = {0};
+    struct reading ignored = {.skips_nodes = r.skips_nodes};
     struct descriptors *descriptors = descriptors_create(NULL);
+    bool *is_in_test = xcalloc(count + 1, sizeof *is_in_test); /* It is a runner, or a descendant of one. */
     for (size_t i = 0; i < count; i++) {
-        if (r.skips_nodes && !store_process_is_helper(&process[i]))
+        const struct store_process *p = &process[i];
+        if (r.skips_nodes && !store_process_is_helper(p))
             continue;
-        const bool is_copy = !r.text && is_copy_of_parent(process, count, &process[i]);
-        process_read(is_copy ? &ignored : &r, run, descriptors, process[i].number);
-        r.is_cut_off |= !is_copy && r.is_open && !r.is_filter && process[i].status == 0;
-        r.events += process[i].events;
+        const bool is_copy = !r.text && is_copy_of_parent(process, count, p);
+        struct reading *own = is_copy ? &ignored : &r;
+        process_read(own, run, descriptors, p->number);
+
+        const struct store_process *parent = store_process_find(process, count, p->parent);
+        const bool is_started_by_test = parent && is_in_test[parent - process];
+        const bool lacks_summary = own->silent.is_runner && !own->silent.has_summary && !is_started_by_test;
+        const bool lacks_closing = !is_copy && r.is_open && !r.is_filter;
+        is_in_test[i] = is_started_by_test || own->silent.is_runner || own->has_opened || own->is_open;
+        r.is_cut_off |= p->status == 0 && (lacks_summary || lacks_closing);
+        r.events += p->events;
     }
+    free(is_in_test);
+    silent_runner_fini(&ignored.silent);
+    silent_runner_fini(&r.silent);
     descriptors_destroy(descriptors);
     store_processes_free(process, count);
     return r;
@@ -150,26 +169,13 @@ bool output_note_failed_test(struct store *run)
            store_fact_set(run, PASSED_WITH_FAILED_TEST, "1", NULL);
 }
 
-/* With -q, pytest prints nothing before its first test has ended. */
-static bool is_silent_pytest(struct store *run, const struct reading *r)
-{
-    char *command = store_fact_text(run, "command");
-    char *word[RUNNER_WORDS + 1] = {0};
-    char *rest = command;
-    const bool is_quiet = strstr(command, " -q") && !strstr(command, " -qq") && !strstr(command, " -q -q");
-    for (size_t i = 0; i < RUNNER_WORDS; i++)
-        word[i] = strsep(&rest, " ");
-    const bool is_pytest = is_quiet && runner_of(word) == &runner_pytest;
-    free(command);
-    return is_pytest && !(r->tally.shows & ENDS_TESTS);
-}
-
 struct output_tests output_tests_read(struct store *run)
 {
     const struct reading r = run_read(run, (struct reading){.skips_nodes = true});
     const unsigned shows = r.tally.shows;
-    struct output_tests out = {TEST_PASSED, r.tally.verdicts, !r.has_other_ending && !r.has_parent_ending};
-    if (r.is_cut_off || shows & SHOWS_ABANDONED || is_silent_pytest(run, &r))
+    struct output_tests out = {TEST_PASSED, r.tally.verdicts, !r.has_other_ending && !r.has_parent_ending,
+                               shows & SHOWS_NAMES};
+    if (r.is_cut_off || shows & SHOWS_ABANDONED)
         out.ending = TEST_STOPPED;
     else if (!out.has_last_word || shows & (SHOWS_RAN | SHOWS_FAILED))
         return out;

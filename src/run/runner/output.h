@@ -20,6 +20,7 @@ struct output_tests {
         ending;         /* TEST_STOPPED: a program exited with 0 in mid-test. TEST_PASSED: no line says otherwise. */
     size_t go_verdicts; /* final lines of Go's test programs */
     bool has_last_word; /* No script printed anything after the runner, so none went on with checks of its own. */
+    bool is_go_verbose; /* A Go test program printed the start of a test, so it prints each skip too. */
 };
 
 /* It skips the output of nodes. */

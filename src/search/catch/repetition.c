@@ -6,8 +6,6 @@
 
 #include "program/hold_lines.h"
 #include "store/passed.h"
-#include "util/alloc.h"
-#include "verdict/conclusion.h"
 
 #define HANG_FACTOR 10
 
@@ -46,22 +44,11 @@ bool repetition_record(const struct recorder_options *o, const char *log, struct
     return recorder_run(o, result, e);
 }
 
-struct triage_result *repetition_judge_passing(const char *path)
-{
-    struct triage_result *result = xcalloc(1, sizeof *result);
-    const struct triage_watch watch = {.checks = CONCLUSION_UNPROBED | CONCLUSION_NO_ALIASES, .skips = SKIPS_PRINTED};
-    triage_judge_watch(path, &watch, result);
-    return result;
-}
-
 void repetition_note_passing(const char *path)
 {
     struct drd_error e = {0};
     struct store *run = store_open(path, STORE_READ, NULL);
-    struct triage_result *result = run && passed_needs_receipt(run) ? repetition_judge_passing(path) : NULL;
-    const bool has_passed = result && run_outcome_of(result->kind) == RUN_PASSED;
-    free(result);
-    if (has_passed && !passed_receipt_write(run, &e))
+    if (run && passed_needs_receipt(run) && !passed_receipt_write(run, &e))
         fprintf(stderr, "drd: warning: drd triage will not count this pass: %s\n", e.message);
     store_close(run);
 }

@@ -3,7 +3,6 @@
 #define DRD_CATCH_REPETITION_H
 
 #include "record/recorder.h"
-#include "triage/triage.h"
 
 /* The holds and delays of `drd record --chaos --seed SEED`. */
 struct schedule_options repetition_holds(uint64_t seed);
@@ -17,10 +16,7 @@ uint64_t repetition_timeout(double slowest, unsigned margin);
 bool repetition_record(const struct recorder_options *o, const char *log, struct recorder_result *result,
                        struct drd_error *e);
 
-/* Judges a recording whose command passed. No replay looks for failures of Raft. The result is to be freed. */
-struct triage_result *repetition_judge_passing(const char *path);
-
-/* In CI, leaves the receipt of a recording whose command passed (store/passed.h), unless the run is unchecked. */
+/* In CI, leaves the receipt of a recording (store/passed.h). The caller has checked that it passed. */
 void repetition_note_passing(const char *path);
 
 /* Leaves that receipt, and moves a passing recording to where drd explain finds it, to compare a failure of the same

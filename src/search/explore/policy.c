@@ -219,7 +219,7 @@ void search_checks_choose(const struct search *s, struct explore_try *t)
     if (failed < INSPECTED_FAILURES || failed < s->done / INSPECTED_FAILURES)
         t->checks |= CONCLUSION_WAITS;
     if (!s->options.share && !run_outcome_count(s->count, RUN_PASSED)) /* drd catch asks the test's runner. */
-        t->skips = SKIPS_EARLY;
+        t->skips = SKIPS_UNPRINTED;
 }
 
 /* A search that must give the same result in any order of runs cannot wait for a run that happens to say ready. */

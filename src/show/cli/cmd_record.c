@@ -8,6 +8,7 @@
 #include "catch/repetition.h"
 #include "cli/cmd.h"
 #include "cli/keep_failure.h"
+#include "cli/record_outcome.h"
 #include "cli/record_series.h"
 #include "cli/service_command.h"
 #include "record/plain.h"
@@ -63,6 +64,11 @@ static const struct args_option hidden_options[] = {
     {0},
 };
 
+static bool is_series(void)
+{
+    return until_failure || runs != NO_NUMBER;
+}
+
 /* All of --only, a line each, as the shim reads them. */
 static bool join_only(char *out, size_t size, struct drd_error *e)
 {
@@ -91,18 +97,17 @@ static bool read_options(struct cmd_context *c, struct recorder_options *o, stru
     if (timeout < 0 || timeout / 1000 > INT_MAX)
         return error_set(&c->error, DRD_EXIT_USAGE, "--timeout expects a number of seconds");
     o->timeout = (uint64_t)timeout;
-    o->finds_failed_test = o->keep_failures_only ? keep_failure_note : NULL;
+    o->notes_failed_test = o->keep_failures_only || is_series() ? keep_failure_note : NULL;
     for (size_t i = 0; i < nodes.count; i++)
         if (!node_list_add(&o->nodes, nodes.item[i], '=', &c->error))
             return false;
-    if (procfile && !procfile_read(&o->nodes, procfile, &c->error))
+    if (procfile && !procfile_read(&o->nodes, procfile, cmd_warn_text, &c->error))
         return false;
     if (!o->command && !o->nodes.count)
         return error_set(&c->error, DRD_EXIT_USAGE, "nothing to record: give a command after --, or --node or --procfile");
     if (!output && !refs_new(entry, &c->error))
         return false;
     o->output = output ? output : entry->path;
-    o->keep_failures_only &= output != NULL; /* in the store it is kept aside, see put_aside() */
     return true;
 }
 
@@ -110,12 +115,6 @@ static void print_end(const struct recorder_options *o, const struct recorder_re
 {
     char size[TEXT_MAX], events[TEXT_MAX], members[TEXT_MAX], id[REFS_ID + 1];
     const struct run_summary *s = &result->summary;
-    if (!result->kept) {
-        fprintf(stderr, "drd: the command passed, so its run was deleted (--keep failure)\n");
-        return;
-    }
-    if (result->has_failed_test)
-        fprintf(stderr, "drd: the command exited with 0, but a test failed, so its run is kept\n");
     const char *name = output ? refs_name(o->output, id) : "@";
     if (!s->complete)
         cmd_warn("the run is incomplete: %s", s->incomplete);
@@ -128,7 +127,7 @@ static void print_end(const struct recorder_options *o, const struct recorder_re
     aside_print(result, o->output);
 }
 
-/* Nothing can be recorded here, for want of space or locks: a test must not fail of that. Returns only where it is to fail. */
+/* Nothing can be recorded here, for want of space or locks: the command runs anyway. Returns only if drd is to fail. */
 static void run_unrecorded(struct cmd_context *c, const struct recorder_options *o, bool cannot_write)
 {
     char why[PATH_MAX + 200], store[PATH_MAX];
@@ -145,22 +144,10 @@ static void run_unrecorded(struct cmd_context *c, const struct recorder_options 
         return;
     }
     cmd_warn("nothing is recorded: %s", why);
-    exit(plain_run(o->command, o->timeout));
-}
-
-/* Without -o a run that passed is kept aside: drd explain compares a failure with the latest. */
-static void put_aside(const struct recorder_options *o, struct recorder_result *result, char kept[PATH_MAX])
-{
-    if (!result->summary.complete || !repetition_keep_passing(o->output, kept)) {
-        unlink(o->output);
-        *kept = '\0';
-    }
-    result->kept = false;
-}
-
-static bool is_series(void)
-{
-    return until_failure || runs != NO_NUMBER;
+    const int status = plain_run(o->command, o->timeout);
+    if (status || !o->keep_failures_only)
+        exit(status);
+    error_set(&c->error, DRD_EXIT_CANNOT, "the command exited with 0, but DRD has no run to check: %s", why);
 }
 
 static bool series_options_fit(struct cmd_context *c)
@@ -204,31 +191,30 @@ static int run_once(struct cmd_context *c)
     struct recorder_options o = {0};
     struct recorder_result result = {0};
     struct refs_entry entry = {0};
-    char passing[PATH_MAX] = "";
     bool ok = read_options(c, &o, &entry);
     if (chaos)
         o.holds = repetition_holds(seed_choose());
     else if (!o.keep_failures_only)
-        o.sample = !strcmp(keep, "failure") ? PASSED_SAMPLE_BY_RECEIPT : PASSED_SAMPLE_ALWAYS;
+        o.sample = PASSED_SAMPLE_ALWAYS;
+    else if (!output)
+        o.sample = PASSED_SAMPLE_BY_RECEIPT;
     ok = ok && recorder_run(&o, &result, &c->error);
     if (ok && chaos)
         fprintf(stderr, "drd: threads were delayed (%s holds); repeat the same delays with --chaos --seed %llu\n",
                 schedule_kind_name(o.holds.kind), (unsigned long long)o.holds.seed);
     if (!ok && c->error.exit_code != DRD_EXIT_USAGE && (int)c->error.exit_code != 127 && (int)c->error.exit_code != 126)
         run_unrecorded(c, &o, result.cannot_write);
-    const char *warning = ok && result.kept && !result.exit_code ? output_gradle_warning(o.output, c->argv) : NULL;
+    const char *warning = ok && !result.exit_code ? output_gradle_warning(o.output, c->argv) : NULL;
     if (warning)
         cmd_warn("%s", warning);
-    if (ok && result.kept && !output && !strcmp(keep, "failure") && result.exit_code == 0 && !result.has_failed_test)
-        put_aside(&o, &result, passing);
-    if (ok && result.kept)
+    if (ok && o.keep_failures_only)
+        record_outcome_apply(o.output, !output, &result);
+    if (ok && result.kept) {
         result.file_size = run_view_finish(o.output);
-    if (ok && result.kept && !strcmp(keep, "failure") && !no_pack)
-        result.file_size = keep_self_contained(o.output);
-    if (ok && *passing)
-        fprintf(stderr, "drd: the command passed; its run is kept as %s (" PASSED_NAME "), to compare with a later failure\n", passing);
-    else if (ok)
+        if (o.keep_failures_only && !no_pack)
+            result.file_size = keep_self_contained(o.output);
         print_end(&o, &result);
+    }
     node_list_fini(&o.nodes);
     return ok ? result.exit_code : cmd_failed(c);
 }
@@ -272,8 +258,10 @@ const struct drd_command cmd_record = {
     .flags = CMD_COMMAND | CMD_DRIVES | CMD_PROBES,
     .options = options,
     .hidden = hidden_options,
-    .help = "Records CMD and exits with its status. With --runs or --until failure, keeps the\n"
-            "first failing run and a passing run, and exits with 1 if a run failed.\n"
+    .help = "Records CMD and exits with its status. With --keep failure, --runs or --until,\n"
+            "DRD also checks each run in which CMD exits with 0. It keeps the runs that did\n"
+            "not pass and one that did. It exits with 1 if a run failed, and with 125 if a\n"
+            "run could not be checked.\n"
             "\n"
             "Set DRD_NODE in a process's environment to name it as a node. A process that\n"
             "starts later with the same name is a restart of that node. Other processes are\n"

@@ -9,6 +9,7 @@
 #include "cli/keep_failure.h"
 #include "cli/plan_file.h"
 #include "cli/server_command.h"
+#include "cli/record_outcome.h"
 #include "cli/service_command.h"
 #include "cli/test_command.h"
 #include "explore/again.h"
@@ -163,10 +164,6 @@ static void print_end(const struct recorder_options *o, const struct recorder_re
 {
     char events[TEXT_MAX], members[TEXT_MAX];
     const struct run_summary *s = &result->summary;
-    if (!result->kept) {
-        fprintf(stderr, "drd: the command passed, so its run was deleted (--keep failure)\n");
-        return;
-    }
     fprintf(stderr, "drd: seed %lld: %s: %s, %s events; ", (long long)seed, o->output,
             text_members(s->nodes, s->helpers, members, sizeof members), text_count(s->events, events, sizeof events));
     next_print(output ? output : "@", stderr);
@@ -298,7 +295,7 @@ static int run(struct cmd_context *c)
     o.output = entry.path;
     if (!no_rows && !o.parent && !o.keep_failures_only) /* Searches give --no-rows. */
         o.sample = PASSED_SAMPLE_ALWAYS;
-    o.finds_failed_test = o.keep_failures_only ? output_note_failed_test : NULL;
+    o.notes_failed_test = o.keep_failures_only ? keep_failure_note : NULL;
     struct test_command test = {0};
     struct drd_error missing = {0};
     ok = ok && test_command_prepare(&test, c->argv, NULL, &c->error);
@@ -319,12 +316,14 @@ static int run(struct cmd_context *c)
     words_free(environment);
     words_fini(&changed);
     follow_close(s.follow);
+    if (ok && result.kept && o.keep_failures_only)
+        record_outcome_apply(o.output, false, &result);
     if (ok && result.kept)
         kept_finish(&o, test.is_built);
     test_command_fini(&test);
     if (ok && result.failure.exit_code)
         fprintf(stderr, "drd: %s\n", result.failure.message);
-    if (ok)
+    if (ok && result.kept)
         print_end(&o, &result);
     return ok ? result.exit_code : cmd_failed(c);
 }

@@ -143,7 +143,7 @@ const struct drd_command cmd_triage = {
             "PATH is a run file, a run id, or a directory of .drd files (default: the\n"
             "current directory). Results are cached by run content and drd version.\n"
             "\n"
-            "Exit status: 0 no new failure, 1 a new or more frequent failure, 125 no run\n"
-            "could be checked.\n",
+            "Exit status: 0 no new failure, 1 a new or more frequent failure, 125 a run\n"
+            "could not be checked.\n",
     .run = run_triage,
 };

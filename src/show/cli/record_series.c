@@ -10,11 +10,12 @@
 #include "catch/repetition.h"
 #include "cli/cmd.h"
 #include "cli/keep_failure.h"
+#include "cli/record_outcome.h"
+#include "guess/series.h"
 #include "runner/gradle_whole.h"
 #include "runner/output.h"
 #include "store/fruitless.h"
 #include "store/refs.h"
-#include "triage/triage.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/temporary.h"
@@ -29,10 +30,8 @@
 
 /* What a worker reports. */
 struct outcome {
-    bool is_recorded, is_complete, has_failed_test;
-    bool is_left_out;    /* Its test was skipped or not found. */
-    char unchecked[400]; /* why a run that did not fail has not passed; "": it has */
-    int status;
+    bool is_checked;
+    struct record_outcome run;
     double seconds;
     struct drd_error error;
 };
@@ -50,11 +49,11 @@ struct state {
     char scratch[PATH_MAX];
     uint64_t started, done, failures;
     uint64_t unchecked, left_out; /* The first includes the second. */
-    char why_unchecked[400];
+    char why_unchecked[sizeof((struct record_outcome *)NULL)->text];
     double slowest; /* seconds, of the runs that passed */
     bool has_passing;
-    struct job failed;
-    int status; /* of that job */
+    struct job first;              /* The run that becomes @: the first that failed, or else the first unchecked one. */
+    struct record_outcome outcome; /* of that run; RUN_PASSED: there is none */
     struct progress bar;
     char progress[80];
 };
@@ -64,16 +63,6 @@ struct state {
 static bool has_holds(const struct record_series *series, const struct job *job)
 {
     return series->has_chaos && (job->number || series->is_seed_given);
-}
-
-/* This command counts the failures of the test itself, so no replay looks for those of Raft. */
-static void pass_check(const char *run, struct outcome *out)
-{
-    struct triage_result *result = repetition_judge_passing(run);
-    if (run_outcome_of(result->kind) == RUN_UNCHECKED)
-        text_copy(result->note, out->unchecked, sizeof out->unchecked);
-    out->is_left_out = completion_is_left_out(result->completion);
-    free(result);
 }
 
 /* Runs in a worker process. */
@@ -90,13 +79,11 @@ static void job_run(void *context, int place, void *result)
     if (has_holds(s->series, job))
         o.holds = repetition_holds(s->series->seed + job->number);
     const double began = monotonic_seconds();
-    out->is_recorded = repetition_record(&o, job->output, &recorded, &out->error);
+    if (!repetition_record(&o, job->output, &recorded, &out->error))
+        return;
     out->seconds = monotonic_seconds() - began;
-    out->status = recorded.exit_code;
-    out->has_failed_test = recorded.has_failed_test;
-    out->is_complete = recorded.summary.complete;
-    if (out->is_recorded && !out->status && !out->has_failed_test)
-        pass_check(job->run, out);
+    record_outcome_read(&out->run, job->run, recorded.exit_code);
+    out->is_checked = true;
 }
 
 /* The first run goes alone: it tells how long the command takes, and builds what the others reuse. */
@@ -130,12 +117,49 @@ static void output_print(const char *path)
     fflush(stdout);
 }
 
+/* Moves a run out of the scratch directory. It becomes the latest in the store, or gets the name that -o gave. */
+static bool run_keep(const struct record_series *series, const char *run, char kept[PATH_MAX], struct drd_error *e)
+{
+    struct refs_entry entry;
+    if (series->is_in_store && !refs_new(&entry, e))
+        return false;
+    text_copy(series->is_in_store ? entry.path : series->recorder.output, kept, PATH_MAX);
+    if (!store_step_aside(kept, (char[PATH_MAX]){0}, e))
+        return false;
+    if (rename(run, kept))
+        return error_set_errno(e, DRD_EXIT_FATAL, "cannot write %s", kept);
+    if (series->packs)
+        keep_self_contained(kept);
+    return true;
+}
+
+/* The first failure stays in the scratch directory until the end, so that it is kept last. */
+static bool failure_keep(struct state *s, const struct job *job, const struct record_outcome *o, struct drd_error *e)
+{
+    char kept[PATH_MAX];
+    const bool has_first = s->outcome.outcome != RUN_PASSED;
+    const bool is_first_failure = o->outcome == RUN_FAILED && s->outcome.outcome != RUN_FAILED;
+    if (has_first && !is_first_failure)
+        return run_keep(s->series, job->run, kept, e);
+    if (has_first && !run_keep(s->series, s->first.run, kept, e))
+        return false;
+
+    s->first = *job;
+    s->outcome = *o;
+    snprintf(s->first.run, sizeof s->first.run, "%s/first.run", s->scratch);
+    if (is_first_failure) {
+        progress_finish(&s->bar);
+        output_print(job->output);
+        record_outcome_print(o);
+    }
+    return !rename(job->run, s->first.run) || error_set_errno(e, DRD_EXIT_FATAL, "cannot write %s", s->first.run);
+}
+
 static bool job_end(struct state *s, int place, struct drd_error *e)
 {
     const struct job *job = &s->job[place];
     const struct outcome *out = workers_result(s->workers, place);
-    const char *kept = s->series->recorder.output;
-    if (!out->is_recorded) {
+    if (!out->is_checked) {
         *e = out->error;
         return !e->exit_code && error_set(e, DRD_EXIT_CANNOT, "the recorder of run %" PRIu64 " died", job->number + 1);
     }
@@ -145,27 +169,18 @@ static bool job_end(struct state *s, int place, struct drd_error *e)
         return false;
 
     s->done++;
-    if (*out->unchecked) {
+    s->failures += out->run.outcome == RUN_FAILED;
+    if (out->run.outcome == RUN_UNCHECKED) {
         s->unchecked++;
-        s->left_out += out->is_left_out;
-        text_copy(out->unchecked, s->why_unchecked, sizeof s->why_unchecked);
+        s->left_out += out->run.is_left_out;
+        if (!out->run.is_left_out || !*s->why_unchecked)
+            text_copy(out->run.text, s->why_unchecked, sizeof s->why_unchecked);
     }
-    if (!out->status && !out->has_failed_test) {
-        s->slowest = out->seconds > s->slowest ? out->seconds : s->slowest;
-        if (!s->has_passing && s->series->is_in_store && out->is_complete && !*out->unchecked)
-            s->has_passing = repetition_keep_passing(job->run, (char[PATH_MAX]){0});
-        return true;
-    }
-    if (s->failures++)
-        return true;
-
-    s->failed = *job;
-    s->status = out->status;
-    progress_finish(&s->bar);
-    output_print(job->output);
-    char aside[PATH_MAX];
-    return store_step_aside(kept, aside, e) &&
-           (!rename(job->run, kept) || error_set_errno(e, DRD_EXIT_FATAL, "cannot write %s", kept));
+    if (out->run.outcome != RUN_FAILED && out->seconds > s->slowest)
+        s->slowest = out->seconds;
+    if (out->run.outcome == RUN_PASSED && !s->has_passing && s->series->is_in_store)
+        s->has_passing = repetition_keep_passing(job->run, (char[PATH_MAX]){0});
+    return out->run.status == DRD_EXIT_OK || failure_keep(s, job, &out->run, e);
 }
 
 /* ---- all runs ---- */
@@ -191,12 +206,12 @@ static bool jobs_run(struct state *s, const volatile int *stop, struct drd_error
 static void repeat_print(const struct state *s)
 {
     const struct record_series *series = s->series;
-    if (!has_holds(series, &s->failed))
+    if (!has_holds(series, &s->first))
         return;
-    const uint64_t seed = series->seed + s->failed.number;
+    const uint64_t seed = series->seed + s->first.number;
     fprintf(stderr,
             "drd: run %" PRIu64 " delayed threads (%s holds); repeat the same delays with --chaos --seed %" PRIu64 "\n",
-            s->failed.number + 1, schedule_kind_name(schedule_kind_of(seed)), seed);
+            s->first.number + 1, schedule_kind_name(schedule_kind_of(seed)), seed);
 }
 
 static void result_print(const struct state *s)
@@ -204,23 +219,29 @@ static void result_print(const struct state *s)
     const struct record_series *series = s->series;
     const char *plural = s->done == 1 ? "" : "s";
     char id[REFS_ID + 1];
+    const char *name = series->is_in_store ? "@" : refs_name(series->recorder.output, id);
     if (s->unchecked) {
         fprintf(stderr, "drd: %" PRIu64 " of %" PRIu64 " run%s unchecked: ", s->unchecked, s->done, plural);
         text_plain(s->why_unchecked, stderr);
         fputc('\n', stderr);
     }
-    if (!s->failures) {
+    if (s->outcome.outcome == RUN_PASSED) {
         fprintf(stderr, "drd: no failure in %" PRIu64 " run%s\n", s->done, plural);
         return;
     }
-    if (s->status == DRD_EXIT_TIMEOUT && s->failed.timeout && !series->recorder.timeout)
+    if (s->outcome.outcome == RUN_UNCHECKED) {
+        fputs("drd: DRD kept the unchecked runs; ", stderr);
+        next_print(name, stderr);
+        return;
+    }
+    if (s->outcome.status == DRD_EXIT_TIMEOUT && s->first.timeout && !series->recorder.timeout)
         fprintf(stderr,
                 "drd: run %" PRIu64 " was stopped after %" PRIu64
                 " s and counts as a hang; --timeout sets this limit\n",
-                s->failed.number + 1, s->failed.timeout / 1000);
+                s->first.number + 1, s->first.timeout / 1000);
     repeat_print(s);
     fprintf(stderr, "drd: failed in %" PRIu64 " of %" PRIu64 " run%s; ", s->failures, s->done, plural);
-    next_print(series->is_in_store ? "@" : refs_name(series->recorder.output, id), stderr);
+    next_print(name, stderr);
 }
 
 static void scratch_remove(const struct state *s)
@@ -232,6 +253,7 @@ static void scratch_remove(const struct state *s)
         unlink(s->job[i].run);
         unlink(s->job[i].output);
     }
+    unlink(s->first.run);
     rmdir(s->scratch);
 }
 
@@ -242,30 +264,36 @@ static int series_exit(const struct state *s, bool is_interrupted)
         return DRD_EXIT_DIFFERS;
     if (is_interrupted)
         return 128 + SIGINT;
-    return s->done && s->unchecked == s->done && !s->left_out ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
+    return s->unchecked > s->left_out ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }
 
 int record_series_run(const struct record_series *series, struct drd_error *e)
 {
-    const char *kept = series->recorder.output;
+    const char *output = series->recorder.output;
     const volatile int *stop = cmd_catch_stop();
     struct state *s = xcalloc(1, sizeof *s);
     s->series = series;
+    s->outcome.outcome = RUN_PASSED;
     /* The directory is beside the run, for rename(2). */
-    bool ok = temporary_tree_create_locked(kept, s->scratch, NULL) ||
-              error_set_errno(e, DRD_EXIT_FATAL, "cannot create a file in the directory of %s", kept);
+    bool ok = temporary_tree_create_locked(output, s->scratch, NULL) ||
+              error_set_errno(e, DRD_EXIT_FATAL, "cannot create a file in the directory of %s", output);
+    guess_series_begin(temporary_directory());
     s->workers = ok ? workers_create(series->jobs, sizeof(struct outcome), e) : NULL;
     ok = s->workers && jobs_run(s, stop, e);
     progress_finish(&s->bar);
     workers_destroy(s->workers);
-    scratch_remove(s);
+    guess_series_end();
 
-    if (ok && s->failures)
+    char kept[PATH_MAX];
+    if (s->outcome.outcome == RUN_PASSED) {
+        if (ok && series->is_in_store)
+            fruitless_note();
+    } else if (run_keep(series, s->first.run, kept, ok ? e : NULL)) {
         run_view_finish(kept);
-    if (ok && s->failures && series->packs)
-        keep_self_contained(kept);
-    if (ok && !s->failures && series->is_in_store)
-        fruitless_note();
+    } else {
+        ok = false;
+    }
+    scratch_remove(s);
     if (ok)
         result_print(s);
     const int status = series_exit(s, *stop);

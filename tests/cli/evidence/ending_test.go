@@ -15,6 +15,11 @@ func TestCommit(t *testing.T) {
 	switch ending {
 	case "skip":
 		t.Skip("flaky")
+	case "late":
+		for i := 0; i < 5000; i++ {
+			os.Getwd()
+		}
+		t.Skip("flaky")
 	case "exit":
 		os.Exit(0)
 	case "helper":

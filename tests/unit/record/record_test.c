@@ -473,7 +473,7 @@ static void procfiles(void **unused)
     struct node_list list = {0};
     int fd = mkstemp(name);
     dprintf(fd, "# a comment\n\nn1: server --port 1\n  n2:other; x  \n");
-    assert_true(procfile_read(&list, name, &error));
+    assert_true(procfile_read(&list, name, NULL, &error));
     assert_int_equal(list.count, 2);
     assert_string_equal(list.item[0].command, "server --port 1");
     assert_string_equal(list.item[1].name, "n2");
@@ -482,8 +482,8 @@ static void procfiles(void **unused)
     assert_false(node_list_add(&list, "n/3=x", '=', &error));
     assert_false(node_list_add(&list, "n3=", '=', &error));
     dprintf(fd, "n3 server\n");
-    assert_false(procfile_read(&list, name, &error));
-    assert_false(procfile_read(&list, "/nonexistent", &error));
+    assert_false(procfile_read(&list, name, NULL, &error));
+    assert_false(procfile_read(&list, "/nonexistent", NULL, &error));
     node_list_fini(&list);
     close(fd);
     unlink(name);

@@ -192,6 +192,8 @@ static void nothing_judged_is_no_success(void **state)
     run_add(&t, TRIAGE_BROKEN, "", 0);
     run_add(&t, TRIAGE_HEALTHY, "", 0);
     group(&t);
+    assert_int_equal(triage_exit(&t), 125);
+    t.run[0].result.completion = COMPLETION_SKIPPED;
     assert_int_equal(triage_exit(&t), 0);
     triage_fini(&t);
 }

@@ -78,7 +78,8 @@ static void server_add(struct node_list *lines, const struct server *s)
     if (lines->count == PROCFILE_NODES)
         workload_unchecked("the start script has more than %d servers", PROCFILE_NODES);
     workload_log("The script has started %s.", s->name);
-    *ARRAY_ADD(lines->item, lines->count) = (struct recorder_node){xstrdup(s->name), xstrdup(s->command)};
+    *ARRAY_ADD(lines->item, lines->count) =
+        (struct recorder_node){.name = xstrdup(s->name), .command = xstrdup(s->command)};
 }
 
 void script_run(struct service *s, const char *typed)
