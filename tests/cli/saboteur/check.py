@@ -1,10 +1,12 @@
 """Changes a test or a service in one random way, and checks what one of DRD's gates says about it.
 
     check.py BUILD FIRST-LAST [--raft] [--keep DIRECTORY]
+    check.py BUILD --recipes SOURCE [--keep DIRECTORY]
 
 After a harmful change, no gate may report passed, known or cured. A harmless change must keep the verdict and the
 fingerprint. With --raft, the change only alters what DRD can see of a small Raft. If that has a bug, no gate may report
 cured, or passed without naming what it lost. If it has none, no gate may report a failure.
+With --recipes, nothing is random: recipes.py tries each kind of failure in each recipe of the manual.
 Prints each wrong answer, and the score. Exit status 1: an answer was wrong.
 """
 import argparse
@@ -20,6 +22,7 @@ import sys
 import tempfile
 
 import rafts
+import recipes
 import victims
 
 PATIENCE = 600  # seconds for one command
@@ -182,31 +185,42 @@ class RaftTrial(Workplace):
             raise Wrong(f"status {status}")
 
 
+def seeds_check(options, drd, scratch):
+    """Prints each wrong answer, and returns the numbers of wrong answers and of all answers."""
+    first, last = map(int, options.seeds.split("-"))
+    wrong = 0
+    for seed in range(first, last + 1):
+        trial = (RaftTrial if options.raft else Trial)(drd, seed, scratch / str(seed))
+        try:
+            trial.check()
+            shutil.rmtree(trial.folder)
+        except (Wrong, subprocess.TimeoutExpired) as problem:
+            print(f"{trial}: {problem}", flush=True)
+            wrong += 1
+    return wrong, last - first + 1
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=pathlib.Path)
-    parser.add_argument("seeds")
+    what = parser.add_mutually_exclusive_group(required=True)
+    what.add_argument("seeds", nargs="?")
+    what.add_argument("--recipes", choices=["script", "lines", "guess", "probes"], help="the source of the state")
     parser.add_argument("--raft", action="store_true", help="change what DRD can see of a Raft")
     parser.add_argument("--keep", type=pathlib.Path, help="keep the files of wrong answers here")
     options = parser.parse_args()
-    first, last = map(int, options.seeds.split("-"))
 
     # A shell's background jobs and nohup ignore these, and a victim would then survive them.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     signal.signal(signal.SIGHUP, signal.SIG_DFL)
 
-    wrong = 0
-    with tempfile.TemporaryDirectory() as scratch:
-        for seed in range(first, last + 1):
-            folder = pathlib.Path(options.keep or scratch).resolve() / str(seed)
-            trial = (RaftTrial if options.raft else Trial)(options.build.resolve() / "drd", seed, folder)
-            try:
-                trial.check()
-                shutil.rmtree(folder)
-            except (Wrong, subprocess.TimeoutExpired) as problem:
-                print(f"{trial}: {problem}", flush=True)
-                wrong += 1
-    count = last - first + 1
+    drd = options.build.resolve() / "drd"
+    with tempfile.TemporaryDirectory() as temporary:
+        scratch = pathlib.Path(options.keep or temporary).resolve()
+        if options.recipes:
+            wrong, count = recipes.check(drd, scratch, options.recipes)
+        else:
+            wrong, count = seeds_check(options, drd, scratch)
     print(f"right in {count - wrong} of {count} runs")
     return wrong > 0
 
