@@ -54,6 +54,7 @@ static bool make_directories(const char *objects, const char *path, struct drd_e
     *strrchr(directory, '/') = 0;
     if ((mkdir(objects, 0700) && errno != EEXIST) || (mkdir(directory, 0700) && errno != EEXIST))
         return error_set_errno(e, DRD_EXIT_FATAL, "cannot create %s", directory);
+    refs_ignore(objects, "/[0-9a-f][0-9a-f]/\n/.gitignore\n");
     return true;
 }
 

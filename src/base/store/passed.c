@@ -36,6 +36,7 @@ bool passed_keep(const char *path, const char *command, char to[PATH_MAX], struc
     if (!name_it(command, directory, to))
         return error_set(e, DRD_EXIT_FATAL, "there is no store directory");
     mkdir(directory, 0777); /* mostly it is there; else rename says why not */
+    refs_ignore(directory, "/*.run\n/.gitignore\n");
     return rename(path, to) == 0 || error_set_errno(e, DRD_EXIT_FATAL, "cannot move %s to %s", path, to);
 }
 

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -16,6 +17,8 @@
 #include "store/passed.h"
 #include "store/tags.h"
 #include "util/alloc.h"
+#include "util/file.h"
+#include "util/text.h"
 
 #define TIME_LENGTH 18 /* YYYYMMDDTHHMMSSmmm */
 #define FILE_LENGTH (TIME_LENGTH + 1 + REFS_ID + 4)
@@ -67,6 +70,43 @@ static bool make_directory(const char *path, struct drd_error *e)
     return error_set_errno(e, DRD_EXIT_FATAL, "cannot create %s", path);
 }
 
+static void ignore_write(const char *directory, const char *patterns)
+{
+    char *path = xasprintf("%s/.gitignore", directory);
+    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    if (fd >= 0 && !file_write_all(fd, patterns, strlen(patterns)))
+        unlink(path);
+    if (fd >= 0)
+        close(fd);
+    free(path);
+}
+
+/* DRD_STORE may name a directory that has the user's files too, or will get them. */
+static bool is_only_store(const char *store)
+{
+    static const char *const own[] = {".",     "..",    ".gitignore", "runs",    "passed", "tags",    "objects",
+                                      "built", "catch", "explore",    "patches", "twins",  "no-failure-since", NULL};
+    char real[PATH_MAX], here[PATH_MAX];
+    if (!realpath(store, real) || !getcwd(here, sizeof here) || text_is(here, real) || text_is_below(here, real))
+        return false;
+
+    DIR *d = opendir(real);
+    bool is_own = d != NULL;
+    for (struct dirent *entry; is_own && (entry = readdir(d));)
+        is_own = text_is_any(entry->d_name, own);
+    if (d)
+        closedir(d);
+    return is_own || text_is(text_base_name(real), ".drd");
+}
+
+void refs_ignore(const char *folder, const char *patterns)
+{
+    char *store = xasprintf("%s/..", folder);
+    if (!is_only_store(store))
+        ignore_write(folder, patterns);
+    free(store);
+}
+
 /* The directory that holds the files of runs, made if missing. */
 static bool make_store(char out[PATH_MAX], struct drd_error *e)
 {
@@ -81,6 +121,9 @@ static bool make_store(char out[PATH_MAX], struct drd_error *e)
     snprintf(runs, sizeof runs, "%s/runs", store);
     if (!make_directory(store, e) || !make_directory(runs, e))
         return false;
+    if (is_only_store(store))
+        ignore_write(store, "*\n");
+    refs_ignore(runs, "/*.drd*\n/.gitignore\n");
     return realpath(runs, out) || error_set_errno(e, DRD_EXIT_FATAL, "cannot reach %s", runs);
 }
 

@@ -38,6 +38,9 @@ bool refs_renew(struct refs_entry *run, struct drd_error *e);
 
 /* As refs_new, in another store directory, which must exist. */
 bool refs_new_in(const char *store, struct refs_entry *out, struct drd_error *e);
+/* Runs hold whole environments, so git must not stage them. A store ignores itself, unless it is a directory of the
+ * user's. Then this gives one of its folders a .gitignore. */
+void refs_ignore(const char *folder, const char *patterns);
 
 /* Choose the file of a run that comes from elsewhere, where it had this file name: the same if it is a name of ours that is not
  * taken (`taken` says so), else a new one. */
