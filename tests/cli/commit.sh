@@ -1,5 +1,5 @@
 #!/bin/sh
-# A run holds the commit that the CI system named, or else HEAD of its checkout.
+# A run holds HEAD of its checkout, or else the commit that the CI system named. Git does not stage the store.
 # needs: git run_sql
 . "$(dirname "$0")/lib.sh"
 unset CI_COMMIT_SHA GITHUB_SHA GIT_COMMIT
@@ -26,6 +26,13 @@ git init -q .
 expect 0 "$drd" record -o unborn.drd -- true
 names unborn.drd null
 
+# Without HEAD the variable counts, and its text is harmless.
+GITHUB_SHA=0123456789 expect 0 "$drd" record -o ci.drd -- true
+expect 0 "$drd" show ci.drd
+has '^commit  *0123456789$'
+GIT_COMMIT=$(printf -- '-x;\033[1m b') expect 0 "$drd" record -o odd.drd -- true
+names odd.drd _x___1m_b
+
 first=$(commit first)
 build 3
 expect 3 "$drd" simulate -o first.drd -- ./main
@@ -35,12 +42,10 @@ has "^commit  *$first \(HEAD; may have had edits\)$"
 expect 0 "$drd" pack --redact -o redacted.drd first.drd
 names redacted.drd "$first"
 
-# The variable comes first, and its text is harmless.
-GITHUB_SHA=0123456789 expect 0 "$drd" record -o ci.drd -- true
-expect 0 "$drd" show ci.drd
-has '^commit  *0123456789$'
-GIT_COMMIT=$(printf -- '-x;\033[1m b') expect 0 "$drd" record -o odd.drd -- true
-names odd.drd _x___1m_b
+# HEAD comes first. The variable still shows that this is CI, where a pass leaves a receipt.
+GITHUB_SHA=0123456789 expect 0 "$drd" record --keep failure -- true
+expect 0 "$drd" triage --json "$DRD_STORE"/runs/*-passed.drd
+has "$first"
 
 # A run of an earlier release has only the variable.
 expect 0 "${drd%/*}/tests/tools/run_sql" ci.drd "DELETE FROM fact WHERE key = 'commit'"
@@ -66,4 +71,24 @@ mkdir below
 for place in "below $second" "../linked $first" "../detached $first"; do
     (cd "${place% *}" && expect 0 "$drd" record -o run.drd -- true && names run.drd "${place#* }")
 done
+
+# A pull request is tested in a merge commit that only its job has.
+merge=$(git -c user.name=test -c user.email=test@localhost commit-tree -m merge -p "$first" -p "$second" "$first^{tree}")
+git checkout -q "$merge"
+GITHUB_SHA=$merge expect 1 "$drd" record --keep failure -o merge.drd -- false
+expect 0 "$drd" show merge.drd
+says "commit $merge merge of $second into $first"
+
+# Git stages no run, and still stages the user's files beside a store.
+mkdir .drd old old/runs shared
+touch shared/mine
+for store in '' drd-runs old shared .; do
+    DRD_STORE=$store expect 1 "$drd" record -- false
+    DRD_STORE=$store expect 0 "$drd" record --keep failure -- true
+done
+git add -A
+git diff --cached --name-only >out
+lacks 'runs/|passed/|objects/|gitignore'
+has '^shared/mine$'
+has '^main.c$'
 leave

@@ -4,6 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"
 enter_project
+mkdir .git # A checkout without a commit: HEAD would come before the variable.
 
 # The file `how` says whether the test passes, or with which message it fails.
 cat >test.sh <<'END'

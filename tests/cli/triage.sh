@@ -6,7 +6,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 unset DRD_STORE CI_COMMIT_SHA GITHUB_SHA GIT_COMMIT
 export XDG_CACHE_HOME="$scratch/kept"
-mkdir runs
+mkdir runs .git # A checkout without a commit: HEAD would come before CI_COMMIT_SHA.
 for tool in xmllint jq; do
     command -v $tool >/dev/null || { echo "no $tool: see tests/lib/packages.sh"; exit 77; }
 done

@@ -12,7 +12,8 @@ command -v jq >/dev/null || skip "no jq: see tests/lib/packages.sh"
 begin
 unset DRD_STORE CI_COMMIT_SHA GITHUB_SHA GIT_COMMIT
 export XDG_CACHE_HOME="$dir/kept"
-mkdir "$dir/runs"
+mkdir "$dir/runs" "$dir/.git" # A checkout without a commit: HEAD would come before CI_COMMIT_SHA.
+cd "$dir"
 
 # stops NAME [OPTION...]: a run of workload/stops.sh, which must end with $wanted. As if each were of a commit of its own.
 stops() {

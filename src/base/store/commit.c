@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "store/source_digests.h"
+#include "util/alloc.h"
 #include "util/buffer.h"
 #include "util/git.h"
 #include "util/interpreter.h"
@@ -71,6 +72,13 @@ bool commit_is_head(struct store *s)
     return store_fact(s, COMMIT_HEAD_FACT, text, sizeof text) && *text;
 }
 
+bool commit_parents(struct store *s, char base[COMMIT_SIZE], char merged[COMMIT_SIZE])
+{
+    char text[2 * COMMIT_SIZE] = "";
+    store_fact(s, COMMIT_PARENTS_FACT, text, sizeof text);
+    return sscanf(text, "%64[0-9a-f] %64[0-9a-f]", base, merged) == 2;
+}
+
 const char *commit_short(const char *commit, char out[COMMIT_SIZE])
 {
     const size_t length = strlen(commit);
@@ -102,7 +110,12 @@ static struct commit commit_here(void)
     struct commit c = {0};
     for (const char *const *name = variables; *name && !*c.name; name++)
         text_copy(getenv(*name) ? getenv(*name) : "", c.name, sizeof c.name);
-    c.is_head = !*c.name && git_head(c.name, sizeof c.name);
+
+    char head[COMMIT_SIZE];
+    if (git_head(head, sizeof head)) {
+        c.is_head = !*c.name;
+        text_copy(head, c.name, sizeof c.name);
+    }
     name_clean(c.name);
     return c;
 }
@@ -112,6 +125,17 @@ bool commit_note(struct store *s, struct store *parent, struct drd_error *e)
     const struct commit here = commit_here();
     const bool is_open = parent && !text_is(commit_read(parent).name, here.name);
     return commit_write(s, is_open ? (struct commit){0} : here, e);
+}
+
+void commit_parents_note(struct store *s)
+{
+    char base[GIT_HASH_SIZE], merged[GIT_HASH_SIZE];
+    const struct commit c = commit_read(s);
+    if (c.is_head || !git_merge_parents(c.name, base, merged))
+        return;
+    char *text = xasprintf("%s %s", base, merged);
+    store_fact_set(s, COMMIT_PARENTS_FACT, text, NULL);
+    free(text);
 }
 
 bool commit_may_build(const char *path)

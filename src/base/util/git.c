@@ -82,9 +82,9 @@ bool git_head(char *out, size_t size)
     return *out;
 }
 
-static bool blob_write(const char *directory, const char *object, int to)
+static bool object_write(const char *directory, const char *type, const char *object, int to)
 {
-    const char *const word[] = {"git", "-C", directory, "cat-file", "blob", object, NULL};
+    const char *const word[] = {"git", "-C", directory, "cat-file", type, object, NULL};
     posix_spawn_file_actions_t actions;
     pid_t pid;
     int status = -1;
@@ -97,21 +97,41 @@ static bool blob_write(const char *directory, const char *object, int to)
     return !status;
 }
 
-char *git_file_text(const char *commit, const char *path)
+static bool is_hash(const char *commit)
 {
     const size_t digits = strspn(commit, "0123456789abcdefABCDEF");
-    const int fd = digits >= HASH_DIGITS_LEAST && !commit[digits] ? memfd_create("blob", MFD_CLOEXEC) : -1;
+    return digits >= HASH_DIGITS_LEAST && !commit[digits];
+}
+
+static char *object_text(const char *directory, const char *type, const char *object)
+{
+    const int fd = memfd_create("object", MFD_CLOEXEC);
     if (fd < 0)
         return NULL;
 
     char copy[32];
+    snprintf(copy, sizeof copy, "/proc/self/fd/%d", fd);
+    char *text = object_write(directory, type, object, fd) ? textfile_read(copy, DRD_EXIT_CANNOT, NULL) : NULL;
+    close(fd);
+    return text;
+}
+
+char *git_file_text(const char *commit, const char *path)
+{
     const char *name = text_base_name(path);
     char *directory = xasprintf("%.*s.", (int)(name - path), path);
     char *object = xasprintf("%s:./%s", commit, name);
-    snprintf(copy, sizeof copy, "/proc/self/fd/%d", fd);
-    char *text = blob_write(directory, object, fd) ? textfile_read(copy, DRD_EXIT_CANNOT, NULL) : NULL;
+    char *text = is_hash(commit) ? object_text(directory, "blob", object) : NULL;
     free(object);
     free(directory);
-    close(fd);
     return text;
+}
+
+/* The object names the parents also in a shallow clone, where `git log` does not. */
+bool git_merge_parents(const char *commit, char first[GIT_HASH_SIZE], char second[GIT_HASH_SIZE])
+{
+    char *text = is_hash(commit) ? object_text(".", "commit", commit) : NULL;
+    const bool is_merge = text && sscanf(text, "tree %*s parent %64[0-9a-f] parent %64[0-9a-f]", first, second) == 2;
+    free(text);
+    return is_merge;
 }

@@ -13,4 +13,8 @@ bool git_head(char *out, size_t size);
  * hash: a branch may have moved. */
 char *git_file_text(const char *commit, const char *path);
 
+#define GIT_HASH_SIZE 65
+/* False if the commit is no merge, or git cannot tell in the current directory. */
+bool git_merge_parents(const char *commit, char first[GIT_HASH_SIZE], char second[GIT_HASH_SIZE]);
+
 #endif

@@ -173,8 +173,8 @@ static enum digest_match text_match(const struct inquiry *q, const char *text)
     return source_digest_match(q->store, q->recorded, text) ?: source_digest_match(q->store, q->name, text);
 }
 
-/* The file in the commit that the CI system named, or NULL. HEAD of a checkout proves nothing, since the build may have
- * had uncommitted changes. */
+/* The file in the commit that a CI system tested, or NULL. HEAD of another checkout proves nothing, since the build may
+ * have had uncommitted changes. */
 static char *committed_text(struct store *s, const char *path)
 {
     char commit[COMMIT_SIZE];
@@ -270,6 +270,7 @@ bool source_doubt(struct store *s, uint32_t process, const struct replay_frame *
     const bool has_commit = commit_of_run(s, commit);
     if (q.match == DIGEST_NONE && !has_commit && !origin_is_local(s)) /* The file may share nothing but its name. */
         return false;
+    char base[COMMIT_SIZE], merged[COMMIT_SIZE];
     const bool is_uncommitted = has_commit && was_uncommitted(&q, commit);
     if (found)
         snprintf(out, SOURCE_DOUBT, "%.80s is from this checkout, and %s", name, words);
@@ -279,6 +280,9 @@ bool source_doubt(struct store *s, uint32_t process, const struct replay_frame *
         snprintf(out, SOURCE_DOUBT, "%.80s %s; the run names no commit", name, words);
     else if (is_uncommitted)
         snprintf(out, SOURCE_DOUBT, "%.80s %s, which had uncommitted changes", name, words);
+    else if (commit_parents(s, base, merged))
+        snprintf(out, SOURCE_DOUBT, "%.80s %s; merge commit %s into %s", name, words, commit_short(merged, merged),
+                 commit_short(base, base));
     else
         snprintf(out, SOURCE_DOUBT, "%.80s %s; check out commit %s", name, words, commit_short(commit, commit));
     return true;

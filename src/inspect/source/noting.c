@@ -11,6 +11,7 @@
 #include "source/files.h"
 #include "store/built.h"
 #include "store/commit.h"
+#include "store/commit.h"
 #include "store/origin.h"
 #include "store/source_digests.h"
 #include "trace/numbers.h"
@@ -184,6 +185,7 @@ void source_digests_note(const char *run)
         for (size_t i = 0; i < count; i++)
             process_note(&n, &process[i]);
         fclose(n.out);
+        commit_parents_note(s);
         assert(!size || text[size - 1] == '\n');
         if (size)
             store_fact_set(s, SOURCE_DIGESTS_FACT, text, NULL);

@@ -16,8 +16,8 @@
 #include "util/text.h"
 
 /* These come from the recording whose command counts as that of the run. */
-static const char *const of_command[] = {"command",  "directory",   "kernel",    "drd_version",   "go_calls",
-                                         "go_roles", "check_marks", COMMIT_FACT, COMMIT_HEAD_FACT};
+static const char *const of_command[] = {"command",  "directory",   "kernel",    "drd_version",    "go_calls",
+                                         "go_roles", "check_marks", COMMIT_FACT, COMMIT_HEAD_FACT, COMMIT_PARENTS_FACT};
 #define OF_COMMAND (sizeof of_command / sizeof *of_command)
 
 /* These are the distinct lines of all recordings. */

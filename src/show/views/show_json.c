@@ -63,6 +63,10 @@ bool show_json(struct cmd_context *c, struct run_view *v, const struct census *c
     char commit[COMMIT_SIZE];
     jw_put_string(&j, "commit", commit_of_run(v->store, commit) ? commit : NULL);
     jw_put_bool(&j, "commit_is_head", commit_is_head(v->store));
+    char base[COMMIT_SIZE], merged[COMMIT_SIZE];
+    const bool is_merge = commit_parents(v->store, base, merged);
+    jw_put_string(&j, "commit_base", is_merge ? base : NULL);
+    jw_put_string(&j, "commit_merged", is_merge ? merged : NULL);
     jw_put_uint(&j, "duration_ns", v->end - v->begin);
     jw_put_uint(&j, "bytes", show_file_size(v->path));
     jw_put_uint(&j, "events", census->events);

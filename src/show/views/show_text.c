@@ -42,12 +42,18 @@ static void print_head(struct run_view *v, const struct census *census, bool col
     printf("%-11s%s%s%s%s%s%s\n", "run", term_code(color, TERM_STRONG), name, term_code(color, TERM_PLAIN),
            name == id ? "  (" : "", name == id ? v->path : "", name == id ? ")" : "");
     char *command = service_command_text(v->store);
-    if (*command)
-        printf("%-11s%s\n", "command", command);
+    if (*command) {
+        printf("%-11s", "command");
+        text_plain(command, stdout);
+        putchar('\n');
+    }
     free(command);
     char commit[COMMIT_SIZE];
     if (commit_of_run(v->store, commit))
         printf("%-11s%s%s\n", "commit", commit, commit_is_head(v->store) ? " (HEAD; may have had edits)" : "");
+    char base[COMMIT_SIZE], merged[COMMIT_SIZE];
+    if (commit_parents(v->store, base, merged))
+        printf("%-11s%s\n%-11s%s\n", "merge of", merged, "into", base);
     print_fact(v, "recorded", "started");
     print_fact(v, "host", "host");
     print_fact(v, "kernel", "kernel");
