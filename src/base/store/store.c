@@ -595,6 +595,9 @@ static void process_read(sqlite3_stmt *st, struct store_process *p)
         .incomplete_reason = column_text(st, 15),
         .draft = (uint64_t)sqlite3_column_int64(st, 16),
     };
+    /* The filter of the output (util/guard.h) cannot tell these from DRD's own, and a name could forge a line. */
+    for (char *c = p->node; c && (c = strpbrk(c, "\n\t"));)
+        *c = '?';
 }
 
 /* Room for one more; NULL and nothing changed if there is none. */

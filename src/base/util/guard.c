@@ -1,20 +1,26 @@
 #include "util/guard.h"
 
+#include <assert.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
 
 #define UTF8_MOST 4
 
-/* A character, or a colour, that the last write broke off. */
-static char pending[16];
-static size_t pendings;
-static bool passes_color = true;
+struct guard {
+    FILE *out;
+    bool passes_color;
+    bool passes_all;
+    char pending[16]; /* a character, or a colour, that the last write broke off */
+    size_t pendings;
+};
+
+static struct guard output, errors;
 
 /* The length of one of our own colours at `p`; 0: there is none; -1: it may be one, when more comes. */
 static int color_length(const char *p, size_t length)
@@ -52,9 +58,10 @@ static bool is_plain(char c)
 }
 
 /* How many bytes at `p` were printed; 0: they wait for what comes next. */
-static size_t pass(FILE *out, const char *p, size_t length)
+static size_t pass(const struct guard *g, const char *p, size_t length)
 {
-    size_t plain = 0;
+    FILE *out = g->out;
+    size_t plain = g->passes_all ? length : 0;
     while (plain < length && is_plain(p[plain]))
         plain++;
     if (plain) {
@@ -63,7 +70,7 @@ static size_t pass(FILE *out, const char *p, size_t length)
     }
 
     size_t width = text_utf8((const unsigned char *)p, length);
-    int color = *p == '\033' && passes_color ? color_length(p, length) : 0;
+    int color = *p == '\033' && g->passes_color ? color_length(p, length) : 0;
     if (color > 0) {
         fwrite(p, 1, (size_t)color, out);
         return (size_t)color;
@@ -76,42 +83,48 @@ static size_t pass(FILE *out, const char *p, size_t length)
 
 static ssize_t guard_write(void *cookie, const char *data, size_t size)
 {
-    FILE *out = cookie;
+    struct guard *g = cookie;
     size_t at = 0;
-    while (pendings && at < size && pendings < sizeof pending) { /* byte by byte until it is whole */
-        pending[pendings++] = data[at++];
-        for (size_t used; pendings && (used = pass(out, pending, pendings)); pendings -= used)
-            memmove(pending, pending + used, pendings - used);
+    while (g->pendings && at < size && g->pendings < sizeof g->pending) { /* byte by byte until it is whole */
+        g->pending[g->pendings++] = data[at++];
+        for (size_t used; g->pendings && (used = pass(g, g->pending, g->pendings)); g->pendings -= used)
+            memmove(g->pending, g->pending + used, g->pendings - used);
     }
     for (size_t used = 1; at < size && used; at += used)
-        if (!(used = pass(out, data + at, size - at)))
+        if (!(used = pass(g, data + at, size - at)))
             break;
     if (at < size) {
-        pendings = size - at;
-        memcpy(pending, data + at, pendings);
+        g->pendings = size - at;
+        memcpy(g->pending, data + at, g->pendings);
     }
-    return fflush(out) ? 0 : (ssize_t)size;
+    return fflush(g->out) || ferror(g->out) ? 0 : (ssize_t)size;
 }
 
-static void guard_install(void)
+static FILE *guard_open(struct guard *g, FILE *out, bool passes_color)
+{
+    assert(!g->out);
+    fflush(out);
+    *g = (struct guard){.out = out, .passes_color = passes_color};
+    FILE *guarded = fopencookie(g, "w", (cookie_io_functions_t){.write = guard_write});
+    if (!guarded)
+        out_of_memory(sizeof *g);
+    setvbuf(guarded, NULL, _IONBF, 0);
+    return guarded;
+}
+
+void guard_standard(bool has_color)
+{
+    stdout = guard_open(&output, stdout, has_color);
+    stderr = guard_open(&errors, stderr, false);
+}
+
+void guard_pass_data(void)
 {
     fflush(stdout);
-    FILE *guarded = fopencookie(stdout, "w", (cookie_io_functions_t){.write = guard_write});
-    if (!guarded)
-        return;
-    setvbuf(guarded, NULL, isatty(STDOUT_FILENO) ? _IOLBF : _IOFBF, 1 << 16);
-    stdout = guarded;
+    output.passes_all = !term_screen();
 }
 
-void guard_stdout(void)
+FILE *guard_bypass(FILE *stream)
 {
-    if (term_screen())
-        guard_install();
-}
-
-void guard_text(bool has_color)
-{
-    passes_color = has_color;
-    if (!term_screen())
-        guard_install();
+    return stream == stderr && errors.out ? errors.out : stream;
 }

@@ -1,15 +1,17 @@
-/* A terminal obeys what is printed on it. What stands in a run, in a name or in a file may be anything: so stdout goes
- * through a filter that lets only text, line ends and our own colours pass, and shows the rest, as "\x1b". */
+/* Terminals and the logs of CI systems obey escape sequences, and a run, a name or a file may contain anything. So
+ * stdout and stderr of every command go through a filter. It passes text, tabs, line ends and our own colours, and
+ * shows the rest as "\x1b". A name that must stay on one line still needs text_plain. */
 #ifndef DRD_UTIL_GUARD_H
 #define DRD_UTIL_GUARD_H
 
 #include <stdbool.h>
+#include <stdio.h>
 
-/* From here on, until the program ends. Where stdout is no terminal, and no pager that shows it on one, nothing
- * changes. */
-void guard_stdout(void);
-/* The same for a file or a pipe, where the output is text for people: the logs of CI systems obey escape sequences too.
- */
-void guard_text(bool has_color);
+/* From here on, until the program ends. */
+void guard_standard(bool has_color);
+/* From here on, stdout carries a format with its own escapes, such as JSON or CSV. Only a terminal keeps the filter. */
+void guard_pass_data(void);
+/* For a progress line on stderr, which moves the cursor and has only DRD's own words. */
+FILE *guard_bypass(FILE *stream);
 
 #endif

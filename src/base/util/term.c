@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "util/guard.h"
 #include "util/monotonic.h"
 #include "util/units.h"
 #include "util/wait_line.h"
@@ -135,9 +136,9 @@ static void progress_draw(struct progress *p, uint64_t done, uint64_t total)
     bar[WIDTH] = '\0';
     const int room = term_width() - (int)sizeof " 100 %"; /* A line that wraps cannot be drawn again in place. */
     if (room > 0 && (int)strlen(p->what) + WIDTH + (int)strlen(" []") > room)
-        fprintf(stderr, "\r%.*s %3d %%\033[K", room, p->what, (int)(part * 100));
+        fprintf(guard_bypass(stderr), "\r%.*s %3d %%\033[K", room, p->what, (int)(part * 100));
     else
-        fprintf(stderr, "\r%s [%s] %3d %%\033[K", p->what, bar, (int)(part * 100));
+        fprintf(guard_bypass(stderr), "\r%s [%s] %3d %%\033[K", p->what, bar, (int)(part * 100));
     p->visible = true;
 }
 
@@ -175,7 +176,7 @@ void progress_finish(struct progress *p)
 {
     wait_line_name(NULL);
     if (p->visible)
-        fprintf(stderr, "\r\033[K");
+        fprintf(guard_bypass(stderr), "\r\033[K");
     p->visible = false;
 }
 

@@ -256,6 +256,13 @@ char *text_quote(const void *data, size_t length, char *out, size_t size)
     return out;
 }
 
+/* Whether this is one of the two bytes of a control character U+0080 to U+009F. */
+static bool is_in_c1(const char *text, const char *p)
+{
+    const char *first = p > text && p[-1] == '\xc2' ? p - 1 : p;
+    return *first == '\xc2' && (first[1] & 0xe0) == 0x80;
+}
+
 void text_shell(const char *word, FILE *out)
 {
     bool plain = *word && !strchr("#~-", *word);
@@ -271,7 +278,7 @@ void text_shell(const char *word, FILE *out)
         if (*p == '\'')
             fputs("'\\''", out);
         else
-            putc((unsigned char)*p < 0x20 || *p == 0x7f ? '?' : *p, out);
+            putc((unsigned char)*p < 0x20 || *p == 0x7f || is_in_c1(word, p) ? '?' : *p, out);
     putc('\'', out);
 }
 

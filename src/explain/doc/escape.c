@@ -13,7 +13,8 @@
 static size_t next(const char *p, bool *bad)
 {
     size_t length = text_utf8((const unsigned char *)p, strlen(p));
-    *bad = length == 0;
+    const bool is_c1_control = length == 2 && text_code((const unsigned char *)p, length) < 0xa0;
+    *bad = length == 0 || is_c1_control;
     return length ? length : 1;
 }
 

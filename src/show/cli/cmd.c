@@ -153,7 +153,9 @@ static int unknown_command(const char *name)
             nearest = cmd_table[i]->name;
         }
     }
-    fprintf(stderr, "drd: '%s' is not a drd command", name);
+    fputs("drd: '", stderr);
+    text_plain(name, stderr);
+    fputs("' is not a drd command", stderr);
     if (nearest)
         fprintf(stderr, "; did you mean '%s'?\n", nearest);
     else
@@ -310,8 +312,10 @@ static int run(struct cmd_context *c)
         wait_line_start(c->command->name);
     if ((c->command->flags & CMD_FOLDS) && !c->json && verdict_width())
         stdout = fold_open(stdout, verdict_width()); /* Secrets are masked first, while they are whole. */
+    guard_standard(c->color);
     secret_filter_standard();
-    guard_stdout();
+    if (c->json)
+        guard_pass_data();
     bool can_run = !(c->command->flags & CMD_DRIVES) || installed_drives(&c->error);
     can_run = can_run && allowance_variable_check(&c->error) && probes_choose(&c->error);
     if (can_run)
@@ -375,6 +379,7 @@ static int dispatch(int argc, char **argv)
         return DRD_EXIT_OK;
     }
     if (*name == '-') {
+        guard_standard(false);
         fprintf(stderr, "drd: unknown option '%s'; 'drd help' lists the commands\n", name);
         return DRD_EXIT_USAGE;
     }

@@ -12,7 +12,6 @@
 #include "store/descriptors.h"
 #include "store/redact.h"
 #include "util/alloc.h"
-#include "util/guard.h"
 #include "util/text.h"
 #include "views/event_text.h"
 #include "views/log_events.h"
@@ -214,8 +213,6 @@ static int run_log(struct cmd_context *c)
         error_set(&c->error, DRD_EXIT_USAGE, "--graph cannot be used with --json");
         return cmd_failed(c);
     }
-    if (!c->json)
-        guard_text(c->color);
     if (!run_view_open(&l.view, c->argc ? c->argv[0] : NULL, &c->error))
         return open_failed(c);
     if (*l.view.event && !options.from)

@@ -13,7 +13,6 @@
 #include "store/refs.h"
 #include "store/store.h"
 #include "util/alloc.h"
-#include "util/guard.h"
 #include "util/monotonic.h"
 #include "util/term.h"
 #include "util/text.h"
@@ -261,8 +260,6 @@ static int run(struct cmd_context *c)
         return cmd_failed(c);
     if (option.until)
         snprintf(event, sizeof event, "%s", option.until);
-    if (!c->json && !debugs())
-        guard_text(c->color);
     bool ok = prepare(&job, path, event, &c->error) && (debugs() ? debug(&job, *event, &c->error) : drive(&job, c, path, &code));
     job_fini(&job);
     return ok ? code : cmd_failed(c);

@@ -7,7 +7,6 @@
 
 #include "replay/symbols.h"
 #include "util/alloc.h"
-#include "util/guard.h"
 #include "util/term.h"
 #include "views/event_text.h"
 #include "views/node_fields.h"
@@ -192,8 +191,6 @@ static bool show_named(struct cmd_context *c, struct run_view *v)
 static int run_show(struct cmd_context *c)
 {
     struct run_view v;
-    if (!c->json)
-        guard_text(c->color);
     if (c->argc > 1 && !options.fields) {
         error_set(&c->error, DRD_EXIT_USAGE, "unexpected argument '%s'; only --fields takes a field", c->argv[1]);
         return cmd_failed(c);

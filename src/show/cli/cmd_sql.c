@@ -5,6 +5,7 @@
 
 #include "cli/cmd.h"
 #include "cli/sql_guard.h"
+#include "util/guard.h"
 #include "util/textfile.h"
 #include "views/run_view.h"
 #include "views/sql_operations.h"
@@ -93,6 +94,8 @@ static int run(struct cmd_context *c)
         error_set(&c->error, DRD_EXIT_USAGE, "--csv cannot be used with --json");
         return cmd_failed(c);
     }
+    if (csv)
+        guard_pass_data();
     char *input = query ? NULL : input_read(&c->error);
     if (c->error.exit_code)
         return cmd_failed(c);

@@ -13,7 +13,6 @@
 #include "source/files.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
-#include "util/guard.h"
 #include "util/text.h"
 #include "views/why_subject.h"
 #include "why/ask.h"
@@ -343,7 +342,6 @@ static void answer_print(const struct cmd_context *c, struct job *job)
         jw_end(&j);
         return;
     }
-    guard_text(c->color);
     why_answer_print(&job->answer, stdout, c->color);
     if (has_rows)
         next_print(job);

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "util/guard.h"
 #include "util/secret.h"
 
 static char unfinished[PATH_MAX]; /* "" while there is none */
@@ -45,8 +46,10 @@ bool output_open(struct output *o, const char *path, mode_t mode, struct drd_err
 {
     struct stat st;
     *o = (struct output){path, path ? NULL : stdout};
-    if (!path)
+    if (!path) {
+        guard_pass_data();
         return true;
+    }
     /* A rename would replace a link itself, and /dev/stdout is one. */
     if (lstat(path, &st) || S_ISREG(st.st_mode))
         return open_beside(o, mode, e);

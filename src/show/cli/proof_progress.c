@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "util/guard.h"
 #include "util/units.h"
 
 #define TERMINAL_INTERVAL (SECOND / 5)
@@ -9,7 +10,7 @@
 
 void proof_progress_init(struct proof_progress *p, FILE *out, bool is_terminal, uint64_t now)
 {
-    *p = (struct proof_progress){.out = out, .is_terminal = is_terminal, .began = now};
+    *p = (struct proof_progress){.out = guard_bypass(out), .is_terminal = is_terminal, .began = now};
 }
 
 static bool is_due(const struct proof_progress *p, const struct prove_status *status, uint64_t now)
