@@ -6,7 +6,9 @@
 #include "store/internal.h"
 #include "store/page.h"
 #include "store/workload_index.h"
+#include "util/alloc.h"
 #include "util/bytes.h"
+#include "util/secret.h"
 
 /* Measured on recordings of ovsdb-server and libraft, whose nodes need the processors meanwhile. With levels 6 and 3 files
  * get 1 to 2 % smaller, for three times the work: 13 us a command of libraft instead of 4. */
@@ -329,6 +331,7 @@ bool store_chunk_append(struct store *s, uint32_t process, const struct trace_st
 {
     if (!plain_make(s, bytes, length, e))
         return false;
+    mask_pieces(s->mask, mask_way(s, true), &s->plain);
     if (s->plain.length > CHUNK_MAX)
         return error_set(e, DRD_EXIT_FATAL, "%s: a record of %zu bytes is too large", s->path, s->plain.length);
     if (!compress_columns(s, process, !state->sequence, e))
@@ -466,4 +469,125 @@ int chunk_load(struct store *s, uint32_t process, uint64_t sequence, bool before
     row->data = NULL;
     sqlite3_reset(st);
     return found;
+}
+
+/* ---- secrets that became known after their bytes were stored ---- */
+
+struct replaced {
+    uint8_t old_key[PAYLOAD_KEY], new_key[PAYLOAD_KEY];
+};
+
+struct remasking {
+    struct replaced *payload;
+    size_t payloads;
+    struct chunk_row *first; /* They are stored last, because the others still need the old dictionary. */
+    size_t firsts;
+};
+
+/* The real values come back first, because a new secret may contain an earlier one. */
+static void bytes_mask_again(const struct mask *m, struct buffer *bytes, bool is_chunk)
+{
+    static const enum mask_way ways[] = {MASK_RESTORE, MASK_HIDE};
+    for (size_t i = 0; i < sizeof ways / sizeof *ways; i++) {
+        mask_apply(m, ways[i], bytes->data, bytes->length);
+        if (is_chunk)
+            mask_pieces(m, ways[i], bytes);
+    }
+}
+
+static bool payloads_mask_again(struct store *s, struct remasking *r, struct drd_error *e)
+{
+    sqlite3_stmt *st = store_statement(s, ST_PAYLOAD_ALL, e);
+    struct buffer content = {0};
+    bool ok = st != NULL;
+    int rc = SQLITE_DONE;
+    while (ok && (rc = sqlite3_step(st)) == SQLITE_ROW) {
+        struct replaced keys;
+        content.length = 0;
+        if (!(ok = payload_read(s, st, &content, e)))
+            break;
+        memcpy(keys.old_key, sqlite3_column_blob(st, 0), PAYLOAD_KEY);
+        bytes_mask_again(s->mask, &content, false);
+        payload_key(content.data, content.length, keys.new_key);
+        if (memcmp(keys.old_key, keys.new_key, PAYLOAD_KEY) != 0) {
+            *ARRAY_ADD(r->payload, r->payloads) = keys;
+            ok = payload_put(s, keys.new_key, content.data, content.length, e);
+        }
+    }
+    ok = ok && (rc == SQLITE_DONE || store_failed(s, e));
+    sqlite3_reset(st);
+    free(content.data);
+    return ok;
+}
+
+static bool payload_delete(struct store *s, const uint8_t key[PAYLOAD_KEY], struct drd_error *e)
+{
+    sqlite3_stmt *st = store_prepare(s, "DELETE FROM payload WHERE key = ?1", e);
+    const bool ok = st && sqlite3_bind_blob(st, 1, key, PAYLOAD_KEY, SQLITE_STATIC) == SQLITE_OK && store_run(s, st, e);
+    sqlite3_finalize(st);
+    return ok;
+}
+
+static bool chunk_update(struct store *s, const struct chunk_row *row, struct drd_error *e)
+{
+    sqlite3_stmt *st = store_prepare(s, "UPDATE chunk SET checksum = ?1, data = ?2 WHERE process = ?3 AND first = ?4", e);
+    if (!st)
+        return false;
+    sqlite3_bind_int64(st, 1, (sqlite3_int64)chunk_checksum(row));
+    sqlite3_bind_blob64(st, 2, row->data, row->size, SQLITE_STATIC);
+    sqlite3_bind_int64(st, 3, row->process);
+    sqlite3_bind_int64(st, 4, (sqlite3_int64)row->state.sequence);
+    const bool ok = store_run(s, st, e);
+    sqlite3_finalize(st);
+    return ok;
+}
+
+static bool chunk_mask_again(struct store *s, uint32_t process, uint64_t first, struct remasking *r, struct drd_error *e)
+{
+    struct chunk_row row;
+    if (chunk_load(s, process, first, false, &row, &s->plain, e) != 1)
+        return false;
+
+    const uint64_t before = XXH3_64bits(s->plain.data, s->plain.length);
+    for (const struct replaced *p = r->payload; p < r->payload + r->payloads && row.raw != row.length; p++)
+        secret_replace(s->plain.data, s->plain.length, (const char *)p->old_key, (const char *)p->new_key, PAYLOAD_KEY);
+    bytes_mask_again(s->mask, &s->plain, true);
+    if (first && before == XXH3_64bits(s->plain.data, s->plain.length))
+        return true;
+
+    if (!compress_columns(s, process, !first, e))
+        return false;
+    row.size = s->packed.length;
+    row.data = first ? s->packed.data : xmemdup(s->packed.data, row.size);
+    if (first)
+        return chunk_update(s, &row, e);
+    *ARRAY_ADD(r->first, r->firsts) = row;
+    return true;
+}
+
+bool chunks_mask_again(struct store *s, struct drd_error *e)
+{
+    struct remasking r = {0};
+    recent_free(s->recent);
+    s->recent = NULL;
+    s->written.is_there = false;
+
+    sqlite3_stmt *st = store_prepare(s, "SELECT process, first FROM chunk NOT INDEXED ORDER BY id", e);
+    bool ok = st && payloads_mask_again(s, &r, e);
+    int rc = SQLITE_DONE;
+    while (ok && (rc = sqlite3_step(st)) == SQLITE_ROW)
+        ok = chunk_mask_again(s, (uint32_t)sqlite3_column_int64(st, 0), (uint64_t)sqlite3_column_int64(st, 1), &r, e);
+    ok = ok && (rc == SQLITE_DONE || store_failed(s, e));
+    sqlite3_finalize(st);
+
+    for (size_t i = 0; i < r.firsts; i++) {
+        ok = ok && chunk_update(s, &r.first[i], e);
+        free((void *)(uintptr_t)r.first[i].data);
+    }
+    for (size_t i = 0; ok && i < r.payloads; i++)
+        ok = payload_delete(s, r.payload[i].old_key, e);
+    s->read.is_there = false;
+    free(r.first);
+    free(r.payload);
+    return ok;
 }

@@ -77,7 +77,12 @@ enum mask_way { MASK_KEEP, MASK_HIDE, MASK_RESTORE };
 enum mask_way mask_way(struct store *s, bool is_writing); /* s->mask is there afterwards */
 bool mask_occurs(const struct mask *m, enum mask_way way, const void *bytes, size_t length);
 void mask_apply(const struct mask *m, enum mask_way way, void *bytes, size_t length);
+bool mask_may_change(const struct mask *m, enum mask_way way);
 void mask_free(struct mask *m); /* accepts NULL */
+/* mask_pieces.c. As mask_apply, for the values that consecutive calls of a chunk split. Returns whether there was one. */
+bool mask_pieces(const struct mask *m, enum mask_way way, struct buffer *chunk);
+/* chunk.c. Applies the present mask to all stored chunks and payloads. */
+bool chunks_mask_again(struct store *s, struct drd_error *e);
 
 /* live.c. The file that this process reads for the run at `path`. */
 const char *live_file_of(const char *path);

@@ -1,8 +1,10 @@
 #include "store/mask.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "store/hosts.h"
 #include "store/internal.h"
@@ -10,9 +12,23 @@
 #include "trace/msgpack.h"
 #include "trace/record.h"
 #include "util/alloc.h"
+#include "util/map.h"
 #include "util/secret.h"
+#include "util/text.h"
 
-#define SECRETS_MOST 256
+#define LOADED_MOST 4096 /* of a run's list, which anybody may have written */
+
+/* A search looks at GRAM bytes in every STRIDE, so its time does not grow with the number of secrets. Each occurrence
+ * has such a gram among its first SECRET_LEAST bytes. */
+#define GRAM 4
+#define STRIDE (SECRET_LEAST - GRAM + 1)
+#define GRAM_BITS 14
+
+/* Entry 1 + STRIDE * i + k stands for the gram at byte k of secret i. Entries with equal hashes form a list. */
+struct grams {
+    uint32_t first[1 << GRAM_BITS];
+    uint32_t next[];
+};
 
 struct masked {
     char *name;
@@ -25,6 +41,10 @@ struct masked {
 struct mask {
     struct masked *secret; /* the longest first, since one value may contain another */
     size_t count;
+    struct grams *grams[MASK_RESTORE + 1]; /* by way; NULL: there is nothing to replace */
+    struct map labels;                     /* how many learned variables have each name */
+    bool has_learned;
+    bool is_unsettled; /* The run may hold a secret that was learned later. */
     bool is_stored_masked;
     bool holds_values; /* A merged run can have both placeholders and real values. */
     bool is_revealed;
@@ -32,13 +52,64 @@ struct mask {
 
 static struct mask *mask_of(struct store *s);
 
-static int longest_first(const void *a, const void *b)
+static bool comes_before(const struct masked *s, const struct secret *secret)
 {
-    const struct masked *x = a;
-    const struct masked *y = b;
-    if (x->length != y->length)
-        return x->length > y->length ? -1 : 1;
-    return strcmp(x->name, y->name);
+    return s->length != secret->length ? s->length > secret->length : strcmp(s->name, secret->name) <= 0;
+}
+
+static bool is_applied(const struct masked *s, enum mask_way way)
+{
+    return s->value && !(way == MASK_RESTORE && s->is_in_run);
+}
+
+static const char *sought(const struct masked *s, enum mask_way way)
+{
+    return way == MASK_HIDE ? s->value : s->placeholder;
+}
+
+static uint32_t gram_hash(const char *bytes)
+{
+    uint32_t gram;
+    memcpy(&gram, bytes, GRAM);
+    return gram * 2654435761u >> (32 - GRAM_BITS);
+}
+
+/* Follows each change of the list. */
+static void grams_make(struct mask *m)
+{
+    for (enum mask_way way = MASK_HIDE; way <= MASK_RESTORE; way++) {
+        struct grams *g = NULL;
+        for (uint32_t entry = 1; entry <= STRIDE * m->count; entry++) {
+            const struct masked *s = &m->secret[(entry - 1) / STRIDE];
+            if (!is_applied(s, way))
+                continue;
+            assert(s->length >= SECRET_LEAST);
+            g = g ?: xcalloc(1, sizeof *g + (1 + STRIDE * m->count) * sizeof *g->next);
+            uint32_t *first = &g->first[gram_hash(sought(s, way) + (entry - 1) % STRIDE)];
+            g->next[entry] = *first;
+            *first = entry;
+        }
+        free(m->grams[way]);
+        m->grams[way] = g;
+    }
+}
+
+/* The first secret of the list, from number `from` on, that occurs in the bytes. m->count if there is none. */
+static size_t first_occurring(const struct mask *m, enum mask_way way, size_t from, const char *bytes, size_t length)
+{
+    const struct grams *g = m->grams[way];
+    size_t found = m->count;
+    for (size_t at = 0; g && from < found && at + GRAM <= length; at += STRIDE) {
+        for (uint32_t entry = g->first[gram_hash(bytes + at)]; entry; entry = g->next[entry]) {
+            const size_t i = (entry - 1) / STRIDE;
+            const size_t before = (entry - 1) % STRIDE;
+            const struct masked *s = &m->secret[i];
+            const bool fits = before <= at && s->length <= length - (at - before);
+            if (from <= i && i < found && fits && !memcmp(bytes + at - before, sought(s, way), s->length))
+                found = i;
+        }
+    }
+    return found;
 }
 
 /* The hosts of a merged run often have the same secrets. */
@@ -57,22 +128,31 @@ static bool is_known(const struct mask *m, const struct secret *secret)
 static void secret_add(void *mask, const struct secret *secret)
 {
     struct mask *m = mask;
-    if (m->count == SECRETS_MOST || is_known(m, secret))
+    if (is_known(m, secret))
         return;
 
     struct masked *s = ARRAY_ADD(m->secret, m->count);
+    for (; s > m->secret && !comes_before(s - 1, secret); s--)
+        *s = s[-1];
     *s = (struct masked){.name = xstrdup(secret->name), .length = secret->length, .is_in_run = m->holds_values};
     if (secret->value) {
         s->value = xmemdup(secret->value, secret->length);
         s->placeholder = xmemdup(secret->placeholder, secret->length);
-        secret_remember(secret);
     }
-    qsort(m->secret, m->count, sizeof *m->secret, longest_first);
 }
 
 static struct secret secret_of(const struct masked *s)
 {
     return (struct secret){s->name, s->value, s->placeholder, s->length};
+}
+
+static void values_give(const struct mask *m, void (*take)(const struct secret *secret))
+{
+    for (size_t i = 0; i < m->count; i++) {
+        const struct secret secret = secret_of(&m->secret[i]);
+        if (secret.value)
+            take(&secret);
+    }
 }
 
 static bool is_listed(const char *variable, const char *const *names, size_t count)
@@ -113,15 +193,20 @@ static bool facts_write(struct store *s, const struct mask *m, struct drd_error 
     return is_written;
 }
 
+static bool has_value(const struct mask *m, const struct secret *secret)
+{
+    for (const struct masked *s = m->secret; s < m->secret + m->count; s++) {
+        if (s->value && s->length == secret->length && !memcmp(s->value, secret->value, s->length))
+            return true;
+    }
+    return false;
+}
+
 /* A flag often repeats a variable, and a run has one placeholder for a value. */
 static void new_value_add(void *mask, const struct secret *secret)
 {
-    const struct mask *m = mask;
-    for (const struct masked *s = m->secret; s < m->secret + m->count; s++) {
-        if (s->value && s->length == secret->length && !memcmp(s->value, secret->value, s->length))
-            return;
-    }
-    secret_add(mask, secret);
+    if (!has_value(mask, secret))
+        secret_add(mask, secret);
 }
 
 static void noted_add(void *mask, const char *variable, bool is_listed)
@@ -143,11 +228,93 @@ bool mask_begin(struct store *s, const struct mask_sources *sources, struct drd_
         secret_add(m, &secret);
     }
     secrets_noted(noted_add, m);
+    grams_make(m);
+    values_give(m, secret_remember);
 
     mask_free(s->mask);
     s->mask = m;
     return facts_write(s, m, e);
 }
+
+/* ---- secrets that the recorded processes show ---- */
+
+struct novelty {
+    const struct mask *mask;
+    bool is_new;
+};
+
+static void novelty_see(void *novelty, const struct secret *secret)
+{
+    struct novelty *n = novelty;
+    n->is_new = n->is_new || !has_value(n->mask, secret);
+}
+
+/* A name without a value comes from the parent run. The new run takes it over, and so has the same placeholder. */
+static bool has_name(const struct mask *m, const char *name)
+{
+    for (size_t i = 0; i < m->count; i++) {
+        if (m->secret[i].value && text_is(m->secret[i].name, name))
+            return true;
+    }
+    return false;
+}
+
+/* The variable from which a replay takes the value. A name has one value, so a second API_TOKEN is API_TOKEN_2. */
+static char *label_make(struct mask *m, const char *variable)
+{
+    const size_t length = strcspn(variable, "=");
+    for (char **own = environ; own && *own; own++) { /* A script may only have renamed a variable of ours. */
+        const size_t own_length = strcspn(*own, "=");
+        if (text_is(*own + own_length, variable + length))
+            return xstrndup(*own, own_length);
+    }
+
+    char *name = secret_variable_name(variable, length);
+    char *label = xstrdup(name);
+    uintptr_t number = (uintptr_t)map_get(&m->labels, map_text_key(name)) ?: 1;
+    while (has_name(m, label)) {
+        free(label);
+        label = xasprintf("%s_%zu", name, (size_t)++number);
+    }
+    map_put(&m->labels, map_text_key(name), (void *)number);
+    free(name);
+    return label;
+}
+
+void mask_learn(void *store, const char *variable, bool is_listed)
+{
+    struct mask *m = mask_of(store);
+    struct novelty novelty = {.mask = m};
+    assert(m->is_stored_masked);
+    secrets_learn(variable, NULL, is_listed, novelty_see, &novelty);
+    if (!novelty.is_new)
+        return;
+
+    char *label = label_make(m, variable);
+    secrets_learn(variable, label, is_listed, new_value_add, m);
+    free(label);
+    grams_make(m);
+    m->has_learned = m->is_unsettled = true;
+}
+
+bool mask_settle(struct store *s, struct drd_error *e)
+{
+    struct mask *m = mask_of(s);
+    if (!m->is_unsettled)
+        return true;
+    m->is_unsettled = !facts_write(s, m, e) || !chunks_mask_again(s, e);
+    return !m->is_unsettled;
+}
+
+bool mask_remember_learned(struct store *s)
+{
+    const struct mask *m = mask_of(s);
+    if (m->has_learned)
+        values_give(m, secret_share);
+    return m->has_learned;
+}
+
+/* ---- stored runs ---- */
 
 struct listed {
     struct mask *mask;
@@ -176,7 +343,7 @@ static void listed_load(struct mask *m, char *list)
     for (char *rest, *line = strtok_r(list, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
         char *name;
         const size_t length = strtoul(line, &name, 10);
-        if (*name++ != ' ')
+        if (*name++ != ' ' || m->count >= LOADED_MOST)
             continue;
 
         /* As with env(1), the command's value overrides the environment's. */
@@ -206,7 +373,9 @@ static void recorded_load(struct mask *m, struct store *s, uint32_t first_proces
         const uint8_t *end = all.data + all.length;
         const uint8_t *p = unpack_next(all.data, end, &all);
         struct unpack one;
-        for (uint32_t i = 0; p && i < all.count && (p = unpack_next(p, end, &one)) && one.type == UNPACK_STR; i++)
+        for (uint32_t i = 0;
+             p && i < all.count && m->count < LOADED_MOST && (p = unpack_next(p, end, &one)) && one.type == UNPACK_STR;
+             i++)
             secrets_find((const char *)one.data, one.length, false, secret_add, m);
     }
     stream_close(stream);
@@ -235,6 +404,8 @@ static struct mask *mask_of(struct store *s)
         if (host[i].keeps_secrets)
             recorded_load(&loaded, s, host[i].first_process);
     }
+    grams_make(&loaded);
+    values_give(&loaded, secret_remember);
     *s->mask = loaded;
     return s->mask;
 }
@@ -256,29 +427,21 @@ enum mask_way mask_way(struct store *s, bool is_writing)
     return reading_way(m);
 }
 
-static bool is_applied(const struct masked *s, enum mask_way way)
+bool mask_may_change(const struct mask *m, enum mask_way way)
 {
-    return s->value && !(way == MASK_RESTORE && s->is_in_run);
+    return m->grams[way];
 }
 
 bool mask_occurs(const struct mask *m, enum mask_way way, const void *bytes, size_t length)
 {
-    for (size_t i = 0; way != MASK_KEEP && length && i < m->count; i++) {
-        const struct masked *s = &m->secret[i];
-        if (is_applied(s, way) && memmem(bytes, length, way == MASK_HIDE ? s->value : s->placeholder, s->length))
-            return true;
-    }
-    return false;
+    return first_occurring(m, way, 0, bytes, length) < m->count;
 }
 
 void mask_apply(const struct mask *m, enum mask_way way, void *bytes, size_t length)
 {
-    for (size_t i = 0; way != MASK_KEEP && length && i < m->count; i++) {
+    for (size_t i = 0; (i = first_occurring(m, way, i, bytes, length)) < m->count; i++) {
         const struct masked *s = &m->secret[i];
-        const char *from = way == MASK_HIDE ? s->value : s->placeholder;
-        const char *to = way == MASK_HIDE ? s->placeholder : s->value;
-        if (is_applied(s, way))
-            secret_replace(bytes, length, from, to, s->length);
+        secret_replace(bytes, length, sought(s, way), way == MASK_HIDE ? s->placeholder : s->value, s->length);
     }
 }
 
@@ -297,12 +460,7 @@ bool mask_is_stored(struct store *s)
 
 bool mask_has_values(struct store *s)
 {
-    const struct mask *m = mask_of(s);
-    for (size_t i = 0; i < m->count; i++) {
-        if (m->secret[i].value)
-            return true;
-    }
-    return false;
+    return mask_may_change(mask_of(s), MASK_HIDE);
 }
 
 void mask_text(struct store *s, char *text)
@@ -381,7 +539,11 @@ void mask_free(struct mask *m)
         free(m->secret[i].placeholder);
         free(m->secret[i].value);
     }
-    if (m)
+    if (m) {
         free(m->secret);
+        free(m->grams[MASK_HIDE]);
+        free(m->grams[MASK_RESTORE]);
+        map_fini(&m->labels);
+    }
     free(m);
 }

@@ -3,7 +3,10 @@
  * The store replaces a secret by a placeholder of the same length, wherever its bytes occur in one record, derived
  * record or fact. Closing a file masks the texts of all other tables (sweep.c), and pack_add refuses a file that
  * contains a secret. Callers need to do nothing. The run fact "masked" lists the names and lengths. A run without that
- * fact holds real values, which are masked when read. */
+ * fact holds real values, which are masked when read.
+ *
+ * The recorder learns more secrets from the processes, and then masks again what it has stored. Their values are kept
+ * nowhere, so a replay has them only if the user sets the listed variables. */
 #ifndef DRD_STORE_MASK_H
 #define DRD_STORE_MASK_H
 
@@ -21,6 +24,13 @@ struct mask_sources {
 
 /* Masks the secrets of these sources, and those of secrets_note, in all that is written to the new run. */
 bool mask_begin(struct store *s, const struct mask_sources *sources, struct drd_error *e);
+
+/* A secret_variable_function for a masked run that is being recorded: masks the secrets of the variable from now on. */
+void mask_learn(void *store, const char *variable, bool is_listed);
+/* Within a transaction: lists the learned secrets, and masks them in the streams that were stored earlier. */
+bool mask_settle(struct store *s, struct drd_error *e);
+/* Gives them to secret_share, which only the main thread may call. False: none was learned. */
+bool mask_remember_learned(struct store *s);
 
 /* Chooses between real values and placeholders for what is read from now on. Programs that run again need real values:
  * those in the run, or those that this process has in its environment or command. Returns the previous choice. */

@@ -182,6 +182,19 @@ static bool withhold(struct store *s, const char *path, int fd, const char *secr
     return is_noted;
 }
 
+bool pack_withhold_secret(struct store *s, const char *path, int fd, struct drd_error *e)
+{
+    struct stat file;
+    if (!mask_is_stored(s) || fstat(fd, &file) || pack_is_withheld(s, fd))
+        return true;
+    void *data = mmap(NULL, (size_t)file.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+    if (data == MAP_FAILED) /* Then it cannot be packed either, or is empty. */
+        return true;
+    const char *secret = secret_find_distinctive(data, (size_t)file.st_size);
+    munmap(data, (size_t)file.st_size);
+    return !secret || withhold(s, path, fd, secret, e);
+}
+
 void pack_withheld_report(struct store *s, void (*warn)(const char *text))
 {
     char *list = store_fact_text(s, PACK_WITHHELD_FACT);
@@ -211,20 +224,21 @@ bool pack_add(struct store *s, const char *path, int fd, const char *build_id, u
 {
     struct stat file;
     *stored = 0;
-    if (pack_is_withheld(s, fd)) /* The secret may be unset by now. */
-        return true;
     if (!pack_path_good(path))
         return error_set(e, DRD_EXIT_CANNOT, "%s: not a path that can be packed", path);
     if (fstat(fd, &file) || !S_ISREG(file.st_mode))
         return error_set(e, DRD_EXIT_CANNOT, "%s: not a regular file", path);
     if ((uint64_t)file.st_size > PACK_OBJECT_MAX)
         return error_set(e, DRD_EXIT_CANNOT, "%s: larger than %llu bytes", path, PACK_OBJECT_MAX);
+    if (!pack_withhold_secret(s, path, fd, e))
+        return false;
+    if (pack_is_withheld(s, fd)) /* The secret may be unset by now. */
+        return true;
     size_t size = (size_t)file.st_size;
     void *data = size ? mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0) : NULL;
     if (data == MAP_FAILED)
         return error_set_errno(e, DRD_EXIT_CANNOT, "%s", path);
-    const char *secret = mask_is_stored(s) ? secret_find_distinctive(data, size) : NULL;
-    bool ok = secret ? withhold(s, path, fd, secret, e) : content_add(s, path, &file, data, build_id, stored, e);
+    bool ok = content_add(s, path, &file, data, build_id, stored, e);
     if (size)
         munmap(data, size);
     return ok;

@@ -37,6 +37,8 @@ bool pack_tables(struct store *s, struct drd_error *e);
 /* Put the file that is open as `fd` in as `path`. `stored` gets the bytes that it takes, 0 if its content was there before.
  * A run that masks secrets withholds a file that contains one. That is no error. */
 bool pack_add(struct store *s, const char *path, int fd, const char *build_id, uint64_t *stored, struct drd_error *e);
+/* Only withholds the file, if it contains a secret. */
+bool pack_withhold_secret(struct store *s, const char *path, int fd, struct drd_error *e);
 bool pack_is_withheld(struct store *s, int fd);
 /* Reports one sentence per withheld file. */
 void pack_withheld_report(struct store *s, void (*warn)(const char *text));

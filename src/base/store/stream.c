@@ -22,6 +22,7 @@ struct stream {
     struct host_clock clock; /* applied to the times of events; `state` keeps those of the host */
     const uint8_t *plain_end; /* No record of the chunk that ends before it needs expanding or masking. */
     bool is_masked;          /* the chunk holds a secret or a placeholder */
+    bool is_restored;        /* `chunk` has real values, so other readers must not get it */
     bool copies_all;         /* DRD_SLOW: no record is decoded in place */
     bool is_once;            /* nobody will read it again */
 };
@@ -44,7 +45,10 @@ void stream_close(struct stream *st)
 {
     if (!st)
         return;
-    recent_keep(&st->store->recent, &st->row, &st->chunk);
+    if (st->is_restored)
+        free(st->chunk.data);
+    else
+        recent_keep(&st->store->recent, &st->row, &st->chunk);
     free(st->record.data);
     free(st);
 }
@@ -60,7 +64,7 @@ static int load_other(struct stream *st, uint64_t sequence, bool before, struct 
 {
     struct chunk_row row;
     struct buffer next = {0};
-    const bool is_kept = !st->is_once && recent_has_room(st->store->recent, st->chunk.capacity);
+    const bool is_kept = !st->is_once && !st->is_restored && recent_has_room(st->store->recent, st->chunk.capacity);
     int found = chunk_load(st->store, st->process, sequence, before, &row, is_kept ? &next : &st->chunk, e);
     if (found != 1)
         free(next.data);
@@ -76,6 +80,7 @@ static int load_other(struct stream *st, uint64_t sequence, bool before, struct 
         st->chunk = next;
     }
     st->row = row;
+    st->is_restored = st->masking == MASK_RESTORE && mask_pieces(st->store->mask, MASK_RESTORE, &st->chunk);
     return 1;
 }
 

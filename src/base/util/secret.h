@@ -1,5 +1,5 @@
-/* Finds the secrets in environment variables and commands, and keeps them out of all that DRD prints. store/mask.h
- * keeps them out of runs.
+/* Finds the secrets in environment variables, commands and credential files, and keeps them out of all that DRD
+ * prints. store/mask.h keeps them out of runs.
  *
  * stdout, stderr and the files of cli/output.h are masked already. Open any other file that people read or upload with
  * secret_fopen. */
@@ -24,10 +24,18 @@ struct secret {
 };
 
 /* Reports the secrets in "NAME=VALUE": the value, if the name suggests a secret or `is_listed` is set, the credentials
- * of any URL in the value, and secret arguments in a variable such as GOFLAGS. The secret that `found` gets is valid
- * during the call. */
+ * of any URL or setting in the value, and secret arguments in a variable such as GOFLAGS. Their base64 forms follow
+ * them. The secret that `found` gets is valid during the call. */
 void secrets_find(const char *variable, size_t length, bool is_listed,
                   void (*found)(void *context, const struct secret *secret), void *context);
+
+/* The same for a variable of a recorded process. Such a variable often holds the test's data, so only
+ * secret_is_credential decides. The secrets are named `label`, and secrets_find finds them in "LABEL=VALUE". */
+void secrets_learn(const char *variable, const char *label, bool is_listed,
+                   void (*found)(void *context, const struct secret *secret), void *context);
+
+/* Whether a variable, a flag or a setting with this name and value is a secret, and not a test's data. */
+bool secret_is_credential(const char *name, const char *value);
 
 /* Replaces each occurrence of `from`. Both texts have `size` bytes. */
 void secret_replace(void *bytes, size_t length, const char *from, const char *to, size_t size);
@@ -47,6 +55,9 @@ typedef void secret_variable_function(void *context, const char *variable, bool 
 
 void secrets_in_command(char *const *command, secret_variable_function *found, void *context);
 void secrets_in_arguments(const char *text, secret_variable_function *found, void *context); /* separated by blanks */
+/* For secrets_learn. A word such as token=7 is no flag here, and may be data. */
+void secrets_in_child_command(char *const *command, secret_variable_function *found, void *context);
+char *secret_variable_name(const char *name, size_t length); /* "--api-token" and "-Dapi.token" become API_TOKEN */
 
 /* From now on, this process treats the secrets of this command like those of its environment. */
 void secrets_note(char *const *command);
@@ -57,10 +68,30 @@ void secrets_export(void);
 /* A copy of the text in which placeholders are replaced by the values of their variables, if those are set. */
 char *secret_restore(const char *text);
 
+/* ---- secret_settings.c ---- */
+
+/* Reports the secrets among settings such as `Password=...;` or `"token": "..."`. */
+void secrets_in_settings(const char *text, secret_variable_function *found, void *context);
+void secrets_in_header(const char *text, secret_variable_function *found, void *context); /* Authorization: ... */
+
+/* The kind of credential file that the path names, or that a variable such as KUBECONFIG leads to. NULL: none. */
+const struct credential_file *credential_file_of(const char *path);
+const struct credential_file *credential_file_named_by(const char *variable);
+/* Reports variables for secrets_learn. The password in .netrc is NETRC_PASSWORD. */
+void secrets_in_file(const struct credential_file *kind, const char *text, secret_variable_function *found,
+                     void *context);
+
 /* ---- secret_output.c ---- */
+
+/* A default such as "password", a short number, a part of the current directory, or a placeholder. */
+bool secret_is_ordinary(const char *value);
 
 /* Masks this secret in all output from now on. The secrets of DRD's own environment need no call. */
 void secret_remember(const struct secret *secret);
+
+/* The same for all processes that this command has forked, or will fork. A search records in a child, and prints the
+ * output of native runs in the parent. */
+void secret_share(const struct secret *secret);
 
 void secret_hide(void *bytes, size_t length);
 

@@ -16,6 +16,7 @@
 struct scan {
     secret_variable_function *found;
     void *context;
+    bool is_child;
 };
 
 struct noted {
@@ -28,8 +29,7 @@ static size_t noted_count;
 
 /* ---- finding them ---- */
 
-/* "--api-token" and "-Dapi.token" become API_TOKEN. */
-static char *variable_name(const char *name, size_t length)
+char *secret_variable_name(const char *name, size_t length)
 {
     const size_t skipped = text_starts(name, "-D") ? 2 : strspn(name, "-");
     char *variable = xstrndup(name + skipped, length - skipped);
@@ -52,8 +52,13 @@ static void value_report(const struct scan *s, const char *name, size_t length, 
     const bool is_variable = is_assigned && define + strspn(name + define, UPPER_CASE) == length;
     const bool is_path = *value == '/' || text_starts(value, "./") || text_starts(value, "../");
     const bool is_next_flag = !is_assigned && *value == '-';
-    char *upper = variable_name(name, length);
-    if (is_variable || (is_secret_flag(upper) && !is_path && !is_next_flag)) {
+    char *upper = secret_variable_name(name, length);
+    if (s->is_child && *name != '-' && !is_variable) {
+        char *variable = xasprintf("%.*s=%s", (int)length, name, value);
+        if (is_secret_flag(upper) && !strpbrk(value, "()")) /* Source code has calls. */
+            s->found(s->context, variable, false);
+        free(variable);
+    } else if (is_variable || (is_secret_flag(upper) && !is_path && !is_next_flag)) {
         char *variable = xasprintf("%s=%s", upper, value);
         s->found(s->context, variable, !is_variable);
         free(variable);
@@ -94,20 +99,31 @@ static void word_see(const struct scan *s, const char *word, const char *next, b
 
 void secrets_in_arguments(const char *text, secret_variable_function *found, void *context)
 {
-    word_see(&(struct scan){found, context}, text, NULL, true);
+    word_see(&(struct scan){found, context, false}, text, NULL, true);
+}
+
+static void command_see(const struct scan *s, char *const *command)
+{
+    for (size_t i = 0; command && command[i]; i++) {
+        const bool is_script = i && *command[i - 1] == '-' && text_ends(command[i - 1], "c");
+        word_see(s, command[i], command[i + 1], is_script);
+        secrets_in_header(command[i], s->found, s->context);
+        if (strstr(command[i], "://")) {
+            char *variable = xasprintf("URL=%s", command[i]);
+            s->found(s->context, variable, false);
+            free(variable);
+        }
+    }
 }
 
 void secrets_in_command(char *const *command, secret_variable_function *found, void *context)
 {
-    for (size_t i = 0; command && command[i]; i++) {
-        const bool is_script = i && *command[i - 1] == '-' && text_ends(command[i - 1], "c");
-        word_see(&(struct scan){found, context}, command[i], command[i + 1], is_script);
-        if (strstr(command[i], "://")) {
-            char *variable = xasprintf("URL=%s", command[i]);
-            found(context, variable, false);
-            free(variable);
-        }
-    }
+    command_see(&(struct scan){found, context, false}, command);
+}
+
+void secrets_in_child_command(char *const *command, secret_variable_function *found, void *context)
+{
+    command_see(&(struct scan){found, context, true}, command);
 }
 
 /* ---- those that this process was given ---- */

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "util/alloc.h"
@@ -11,8 +12,16 @@
 #include "util/secret_value.h"
 #include "util/text.h"
 
-#define REMEMBERED_MOST 1024
 #define NUMBER_LEAST 12 /* Fewer digits also occur within the numbers of DRD's own output. */
+
+#define SHARED_MOST (16u << 20) /* bytes; only the used pages take memory */
+
+/* Memory that all forked processes share. Each entry is the name, the value and the placeholder, each with a NUL. */
+static struct shared {
+    pid_t owner;
+    size_t used;
+    char text[SHARED_MOST];
+} *shared;
 
 struct filter {
     FILE *out;
@@ -20,7 +29,7 @@ struct filter {
 };
 
 /* The longest comes first, since one value may contain another. */
-static struct secret remembered[REMEMBERED_MOST];
+static struct secret *remembered;
 static size_t count;
 
 static struct filter standard_output;
@@ -33,10 +42,9 @@ static void insert(const struct secret *s)
         if (remembered[at].length == s->length && !memcmp(remembered[at].value, s->value, s->length))
             return;
     }
-    if (count == REMEMBERED_MOST)
-        return;
 
-    memmove(remembered + at + 1, remembered + at, (count++ - at) * sizeof *remembered);
+    (void)ARRAY_ADD(remembered, count);
+    memmove(remembered + at + 1, remembered + at, (count - 1 - at) * sizeof *remembered);
     remembered[at] =
         (struct secret){xstrdup(s->name), xmemdup(s->value, s->length), xmemdup(s->placeholder, s->length), s->length};
 }
@@ -96,14 +104,63 @@ void secret_remember(const struct secret *secret)
     remember(NULL, secret);
 }
 
-static bool is_distinctive(const struct secret *s)
+static bool is_remembered(const struct secret *secret)
+{
+    for (const struct secret *s = remembered; s < remembered + count; s++) {
+        if (s->length == secret->length && !memcmp(s->value, secret->value, s->length))
+            return true;
+    }
+    return false;
+}
+
+/* The first byte is written last, so a reader stops before an entry that is not whole. */
+void secret_share(const struct secret *s)
+{
+    const bool is_new = !is_remembered(s);
+    secret_remember(s);
+    if (!shared || !is_new)
+        return;
+
+    char *entry = xasprintf("+%s%c%.*s%c%.*s", s->name, 0, (int)s->length, s->value, 0, (int)s->length, s->placeholder);
+    const size_t size = strlen(entry) + 2 * s->length + 3;
+    const size_t at = __atomic_fetch_add(&shared->used, size, __ATOMIC_RELAXED);
+    if (at + size < SHARED_MOST) {
+        memcpy(shared->text + at + 1, entry + 1, size - 1);
+        __atomic_store_n(shared->text + at, *entry, __ATOMIC_RELEASE);
+    }
+    free(entry);
+}
+
+static void shared_remember(void)
+{
+    static size_t at;
+    while (shared && __atomic_load_n(shared->text + at, __ATOMIC_ACQUIRE)) {
+        const char *name = shared->text + at + 1;
+        const char *value = name + strlen(name) + 1;
+        const size_t length = strlen(value);
+        secret_remember(&(struct secret){name, value, value + length + 1, length});
+        at += strlen(name) + 2 * length + 4;
+    }
+}
+
+static bool is_default(const char *value, size_t length)
 {
     static const char *const defaults[] = {"password", "postgres", "changeme", "disabled", "required", "optional"};
     for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++) {
-        if (s->length == strlen(defaults[i]) && !strncasecmp(s->value, defaults[i], s->length))
-            return false;
+        if (length == strlen(defaults[i]) && !strncasecmp(value, defaults[i], length))
+            return true;
     }
-    return memcmp(s->value, s->placeholder, s->length) != 0;
+    return false;
+}
+
+static bool is_distinctive(const struct secret *s)
+{
+    return !is_default(s->value, s->length) && memcmp(s->value, s->placeholder, s->length) != 0;
+}
+
+bool secret_is_ordinary(const char *value)
+{
+    return is_default(value, strlen(value)) || secret_placeholder_find(value) || is_harmful_to_mask(value);
 }
 
 bool secret_any_distinctive(void)
@@ -135,11 +192,17 @@ const char *secret_find_distinctive(const void *bytes, size_t length)
     return NULL;
 }
 
+static void remembered_hide(void *bytes, size_t length)
+{
+    for (size_t i = 0; length && i < count; i++)
+        secret_replace(bytes, length, remembered[i].value, remembered[i].placeholder, remembered[i].length);
+}
+
 void secret_hide(void *bytes, size_t length)
 {
     environment_remember();
-    for (size_t i = 0; length && i < count; i++)
-        secret_replace(bytes, length, remembered[i].value, remembered[i].placeholder, remembered[i].length);
+    shared_remember();
+    remembered_hide(bytes, length);
 }
 
 /* Other values share the host of a URL, and the directories of a file. A URL's password is a secret of its own. */
@@ -209,6 +272,8 @@ static size_t boundary_before(const struct buffer *text, size_t ready)
 static ssize_t filter_write(void *cookie, const char *data, size_t size)
 {
     struct filter *f = cookie;
+    if (shared && shared->used && shared->owner == getpid()) /* In a child, a recorder's thread may read the list. */
+        shared_remember();
     if (!count || !size)
         return pass(f->out, data, size) ? (ssize_t)size : 0;
 
@@ -221,7 +286,7 @@ static ssize_t filter_write(void *cookie, const char *data, size_t size)
     }
 
     const size_t ready = boundary_before(text, text->length - held);
-    secret_hide(text->data, ready);
+    remembered_hide(text->data, ready);
     const bool is_written = pass(f->out, text->data, ready);
     text->length -= ready;
     memmove(text->data, text->data + ready, text->length);
@@ -230,7 +295,7 @@ static ssize_t filter_write(void *cookie, const char *data, size_t size)
 
 static bool filter_finish(struct filter *f)
 {
-    secret_hide(f->pending.data, f->pending.length);
+    remembered_hide(f->pending.data, f->pending.length);
     const bool is_written = pass(f->out, f->pending.data, f->pending.length);
     f->pending.length = 0;
     return is_written;
@@ -270,6 +335,11 @@ void secret_filter_standard(void)
 {
     if (standard_output.out)
         return;
+
+    shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    if (shared == MAP_FAILED)
+        out_of_memory(sizeof *shared);
+    shared->owner = getpid();
 
     fflush(stdout);
     stdout = filter_open(&standard_output, stdout, NULL);

@@ -119,6 +119,15 @@ bool secret_is_setting(const char *name, size_t length)
     return !is_working_directory && any_rule_matches(name, length, true);
 }
 
+const char *secret_last_word(const char *name)
+{
+    const size_t length = strlen(name);
+    size_t at = length ? length - 1 : 0;
+    while (!is_word_boundary(name, length, at))
+        at--;
+    return name + at;
+}
+
 static bool is_quote(char c)
 {
     return c == '"' || c == '\'';

@@ -1,8 +1,8 @@
 /* The one rule that hides secrets in the values that DRD shows. A program may read a secret from anywhere, and
  * explanations go to the logs of CI. docs/ci.md states the rule.
  *
- * Code compares the real values, and applies the rule last. So the rule may change freely. The names whose values a
- * recording replaces (secret.c) may not: a replay needs the same placeholders. */
+ * Code compares the real values, and applies the rule last. So the rule may change freely. A recording also
+ * masks by these names (secret.c), but a replay restores what its run lists. */
 #ifndef DRD_UTIL_SECRET_VALUE_H
 #define DRD_UTIL_SECRET_VALUE_H
 
@@ -16,6 +16,8 @@
 bool secret_is_name(const char *name, size_t length);
 /* The same for an option, a file or an environment variable. A setting called "key" is a secret too. */
 bool secret_is_setting(const char *name, size_t length);
+/* "Token" of "_authToken". */
+const char *secret_last_word(const char *name);
 /* Whether any name in a path such as `n.config["password"].old` names a secret. */
 bool secret_is_path(const char *path);
 

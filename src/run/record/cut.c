@@ -9,6 +9,7 @@
 
 #include "record/finish.h"
 #include "store/live.h"
+#include "store/mask.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/units.h"
@@ -57,6 +58,7 @@ static void draft_note(struct lanes *l, uint32_t process, FILE *out)
 {
     const struct trace_state *state = &l->lane[process].state;
     const size_t size = lane_peek_draft(l, process);
+    mask_bytes(l->store, l->buffer, size);
     if (size)
         fprintf(out, " :%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu32 " ", state->clock, state->stamp, state->time,
                 state->thread);

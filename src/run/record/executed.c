@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "store/commit.h"
 #include "store/file_cache.h"
 #include "store/pack.h"
 #include "trace/handed.h"
@@ -258,6 +259,15 @@ bool executed_keep(struct executed_list *l, struct store *s, struct drd_error *e
         any = true;
         if (!keep_in_run(l, i, s) && has_key)
             file_cache_put(key, one->fd);
+    }
+    return true;
+}
+
+bool executed_withhold(const struct executed_list *l, struct store *s, struct drd_error *e)
+{
+    for (const struct executed *one = l->item; one < l->item + l->count; one++) {
+        if (commit_may_build(one->path) && !pack_withhold_secret(s, one->path, one->fd, e))
+            return false;
     }
     return true;
 }

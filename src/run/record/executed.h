@@ -35,6 +35,8 @@ void executed_image(struct executed_list *l, const struct trace_event *image, ui
 /* What `more` holds, too: it is empty then. */
 void executed_join(struct executed_list *l, struct executed_list *more);
 
+/* A later `drd pack` will not know the secrets that the recorder has learned, so their files are noted now. */
+bool executed_withhold(const struct executed_list *l, struct store *s, struct drd_error *e);
 /* Within a transaction. */
 bool executed_keep(struct executed_list *l, struct store *s, struct drd_error *e);
 void executed_fini(struct executed_list *l);

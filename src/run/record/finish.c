@@ -10,6 +10,7 @@
 #include "record/cut.h"
 #include "record/ends.h"
 #include "record/identity.h"
+#include "store/mask.h"
 #include "util/monotonic.h"
 
 bool finish_fact_time_at(struct store *s, const char *key, int64_t ms, struct drd_error *e)
@@ -175,6 +176,10 @@ static bool close_facts(struct lanes *l, struct run_summary *out, struct drd_err
     judge_missed(l);
     strangers_look(&l->strangers, l->spool, &l->missing, true);
     executed_join(&l->executed, &l->libraries);
+    if (!credentials_finish(&l->credentials, e))
+        return false;
+    if (mask_remember_learned(s) && !executed_withhold(&l->executed, s, e))
+        return false;
     if (!put_missing(l, e) || !ends_keep(l, e) || !executed_keep(&l->executed, s, e))
         return false;
     return (out->complete || store_fact_set(s, "incomplete", out->incomplete, e)) && finish_fact_time(s, "ended", e) &&

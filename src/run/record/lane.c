@@ -17,6 +17,7 @@ bool lanes_init(struct lanes *l, struct store *store, struct spool *spool, struc
     memset(l, 0, sizeof *l);
     l->store = store;
     l->spool = spool;
+    l->credentials.store = store;
     l->buffer_size = LANE_CHUNK;
     l->buffer = malloc(l->buffer_size);
     return (l->buffer && lanes_extend(l, e)) || error_set(e, DRD_EXIT_CANNOT, "out of memory");
@@ -30,6 +31,7 @@ void lanes_fini(struct lanes *l)
         store_process_fini(&l->lane[i].row);
         repeated_fini(&l->lane[i].repeated);
     }
+    credentials_fini(&l->credentials);
     free(l->whole.data);
     free(l->had_ended);
     naming_fini(&l->naming);
@@ -170,10 +172,12 @@ static void take_tell(struct lanes *l, uint32_t process)
     }
 }
 
-static void note_event(struct lanes *l, struct lane *lane, const struct trace_event *event)
+static void note_event(struct lanes *l, struct lane *lane, struct trace_event *event)
 {
     const uint64_t began = l->spool->run->began;
     const bool is_simulated = l->spool->run->simulated;
+    event->process = lane->row.number;
+    credentials_see(&l->credentials, event);
     if (event->code == TRACE_START) {
         note_start(lane, event, is_simulated);
         executed_start(&l->libraries, event, began, is_simulated);

@@ -7,6 +7,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "record/credentials.h"
 #include "record/executed.h"
 #include "record/naming.h"
 #include "record/repeated.h"
@@ -61,6 +62,7 @@ struct lanes {
     uint64_t drained;           /* bytes of all streams stored so far */
     struct missing_list missing;
     struct strangers strangers;
+    struct credentials credentials;
     struct executed_list executed;  /* touched by the recorder's main thread alone */
     struct executed_list libraries; /* by whoever drains */
     struct lane_tell told[LANE_TELLS];

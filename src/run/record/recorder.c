@@ -279,7 +279,7 @@ static bool drain(struct recorder *r, struct drd_error *e)
 static bool commit(struct recorder *r, struct drd_error *e)
 {
     struct stat st;
-    if (!lanes_put_rows(&r->lanes, e) || !store_commit(r->store, e))
+    if (!lanes_put_rows(&r->lanes, e) || !credentials_settle(&r->lanes.credentials, e) || !store_commit(r->store, e))
         return false;
     lanes_committed(&r->lanes, r->starves);
     r->stored = r->lanes.drained;
