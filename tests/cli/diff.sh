@@ -99,6 +99,8 @@ refuse 129 "drd: unknown event kind 'nosuch'*" "$drd" diff --kind nosuch a.drd b
 refuse 129 "drd: unknown event kind or field 'nosuch'*" "$drd" diff --ignore nosuch a.drd b.drd
 refuse 129 "drd*" "$drd" diff -U -3 a.drd b.drd
 expect 128 sh -c "'$drd' diff a.drd b.drd >/dev/full"
+expect 128 sh -c "'$drd' explain a.drd >/dev/full"
+grep -q 'No space left' err || wrong "a full disk is not named"
 grep -q "cannot write to stdout" err || wrong "a full disk"
 
 # ---- another build ----

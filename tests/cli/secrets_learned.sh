@@ -2,7 +2,8 @@
 # Secrets that only the recorded processes show stay out of the run: those of their variables, commands and files.
 # long: it makes a run for each of many cases
 # needs: git
-. "$(dirname "$0")/lib.sh"
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
 enter_project
 export HOME="$PWD/home" GIT_CONFIG_NOSYSTEM=1 DRD_STORE="$scratch/store"
 mkdir home
@@ -137,6 +138,19 @@ expect 0 "$drd" record -o sum.drd -- cksum home/.pgpass
 expect 1 "$drd" replay sum.drd
 grep -q 'masked variables (.*PGPASSWORD' err || wrong "the replay does not name the secret"
 expect 0 env PGPASSWORD=made-up-12 "$drd" replay sum.drd
+
+# The command that made the run still has the value, so it can check such nodes.
+cat >signs.c <<'END'
+#include <stdio.h>
+#include <stdlib.h>
+__attribute__((constructor)) static void sign(void) { dprintf(1, "signature %d\n", getenv("CLUSTER_SECRET")[9]); }
+END
+cc -g -w -DBUG=STORES_WRONG_COMMAND -o raft signs.c "$here/saboteur/raft.c"
+echo 'CLUSTER_SECRET=made-up-$$-13 ./raft' >signs.sh
+expect 1 "$drd" simulate --keep failure --no-pack -o signs.drd -- sh signs.sh
+hides signs.drd
+expect 1 "$drd" explore -j 1 --runs 1 -- sh signs.sh
+has 'Raft violated'
 
 # A program that contains one is not packed, although `drd pack` does not know the secret.
 printf '#include <stdio.h>\nint main(void) { return puts("made-up-12") < 0; }\n' >linked.c

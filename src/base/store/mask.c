@@ -320,6 +320,7 @@ struct listed {
     struct mask *mask;
     const char *name;
     size_t length;
+    const char *digests; /* MASK_DIGESTS_FACT */
     bool is_found;
 };
 
@@ -338,7 +339,17 @@ static void listed_search(void *listed, const char *variable, bool is_listed)
     secrets_find(variable, strlen(variable), true, listed_found, listed);
 }
 
-static void listed_load(struct mask *m, char *list)
+/* The command that made the run still has the learned values. Its other runs may have had others under that name. */
+static void learned_found(void *context, const struct secret *secret)
+{
+    const struct listed *listed = context;
+    char digest[USER_DIGEST];
+    const bool may_fit = secret->length == listed->length && text_is(secret->name, listed->name);
+    if (may_fit && user_key_digest(secret->value, secret->length, false, digest) && strstr(listed->digests, digest))
+        listed_found(context, secret);
+}
+
+static void listed_load(struct mask *m, char *list, const char *digests)
 {
     for (char *rest, *line = strtok_r(list, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
         char *name;
@@ -347,7 +358,7 @@ static void listed_load(struct mask *m, char *list)
             continue;
 
         /* As with env(1), the command's value overrides the environment's. */
-        struct listed listed = {.mask = m, .name = name, .length = length};
+        struct listed listed = {.mask = m, .name = name, .length = length, .digests = digests};
         secrets_noted(listed_search, &listed);
         if (listed.is_found)
             continue;
@@ -355,6 +366,8 @@ static void listed_load(struct mask *m, char *list)
         const char *value = getenv(name);
         char *variable = xasprintf("%s=%s", name, value ? value : "");
         listed_search(&listed, variable, true);
+        if (!listed.is_found)
+            secrets_shared(learned_found, &listed);
         secret_add(m, &(struct secret){.name = name, .length = listed.length}); /* if none was found */
         free(variable);
     }
@@ -391,7 +404,9 @@ static struct mask *mask_of(struct store *s)
     loaded.is_stored_masked = store_fact(s, MASKED_FACT, NULL, 0);
     if (loaded.is_stored_masked) {
         char *list = store_fact_text(s, MASKED_FACT);
-        listed_load(&loaded, list);
+        char *digests = store_fact_text(s, MASK_DIGESTS_FACT);
+        listed_load(&loaded, list, digests);
+        free(digests);
         free(list);
     }
 

@@ -5,8 +5,8 @@
  * contains a secret. Callers need to do nothing. The run fact "masked" lists the names and lengths. A run without that
  * fact holds real values, which are masked when read.
  *
- * The recorder learns more secrets from the processes, and then masks again what it has stored. Their values are kept
- * nowhere, so a replay has them only if the user sets the listed variables. */
+ * The recorder learns more secrets from the processes, and then masks again what it has stored. Their values are in no
+ * file, so a later command has them only if the user sets the listed variables. */
 #ifndef DRD_STORE_MASK_H
 #define DRD_STORE_MASK_H
 

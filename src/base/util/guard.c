@@ -1,6 +1,7 @@
 #include "util/guard.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +19,7 @@ struct guard {
     bool passes_all;
     char pending[16]; /* a character, or a colour, that the last write broke off */
     size_t pendings;
+    int error; /* errno of the first write that failed */
 };
 
 static struct guard output, errors;
@@ -97,7 +99,10 @@ static ssize_t guard_write(void *cookie, const char *data, size_t size)
         g->pendings = size - at;
         memcpy(g->pending, data + at, g->pendings);
     }
-    return fflush(g->out) || ferror(g->out) ? 0 : (ssize_t)size;
+    const bool has_failed = fflush(g->out) || ferror(g->out);
+    if (has_failed && !g->error)
+        g->error = errno;
+    return has_failed ? 0 : (ssize_t)size;
 }
 
 static FILE *guard_open(struct guard *g, FILE *out, bool passes_color)
@@ -122,6 +127,11 @@ void guard_pass_data(void)
 {
     fflush(stdout);
     output.passes_all = !term_screen();
+}
+
+int guard_output_error(void)
+{
+    return output.error;
 }
 
 FILE *guard_bypass(FILE *stream)

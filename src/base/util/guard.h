@@ -11,6 +11,8 @@
 void guard_standard(bool has_color);
 /* From here on, stdout carries a format with its own escapes, such as JSON or CSV. Only a terminal keeps the filter. */
 void guard_pass_data(void);
+/* The errno of the first write to stdout that failed; 0: none did. A stream keeps only a flag. */
+int guard_output_error(void);
 /* For a progress line on stderr, which moves the cursor and has only DRD's own words. */
 FILE *guard_bypass(FILE *stream);
 

@@ -92,6 +92,8 @@ void secret_remember(const struct secret *secret);
 /* The same for all processes that this command has forked, or will fork. A search records in a child, and prints the
  * output of native runs in the parent. */
 void secret_share(const struct secret *secret);
+/* Reports the shared and the remembered secrets. */
+void secrets_shared(void (*found)(void *context, const struct secret *secret), void *context);
 
 void secret_hide(void *bytes, size_t length);
 

@@ -143,6 +143,13 @@ static void shared_remember(void)
     }
 }
 
+void secrets_shared(void (*found)(void *context, const struct secret *secret), void *context)
+{
+    shared_remember();
+    for (size_t i = 0; i < count; i++)
+        found(context, &remembered[i]);
+}
+
 static bool is_default(const char *value, size_t length)
 {
     static const char *const defaults[] = {"password", "postgres", "changeme", "disabled", "required", "optional"};

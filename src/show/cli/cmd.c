@@ -359,9 +359,10 @@ static int run_command(const struct drd_command *command, int argc, char **argv)
 /* A full disk shows when stdout is flushed, once for every command. */
 static int flush_output(int code)
 {
-    bool failed = fflush(stdout) || ferror(stdout);
-    if (failed && errno != EPIPE) {
-        fprintf(stderr, "drd: cannot write to stdout: %s\n", strerror(errno));
+    const bool failed = fflush(stdout) || ferror(stdout);
+    const int error = guard_output_error() ?: errno;
+    if (failed && error != EPIPE) {
+        fprintf(stderr, "drd: cannot write to stdout: %s\n", strerror(error));
         code = DRD_EXIT_FATAL;
     }
     secret_flush_standard();
