@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "explore/lost_check.h"
 #include "guess/series.h"
 #include "trace/slow.h"
 #include "util/alloc.h"
@@ -121,6 +122,7 @@ int explore_pool_wait(struct explore_pool *p, int ms)
         return -1;
     struct explore_outcome *o = workers_result(p->workers, place);
     o->stopped = end.is_stopped;
+    lost_check_see(p->path[place], &end);
     if (!o->done && !*o->why)
         snprintf(o->why, sizeof o->why, "drd crashed while checking the run: please report this bug");
     if (!o->done && !o->status)
