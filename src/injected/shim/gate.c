@@ -185,6 +185,8 @@ static HOT long gate_answer(struct call *call)
         mapped_changed(call, result);
         if (common_any)
             common_look();
+        if (schedule)
+            holds_follow_seed();
     }
     return result;
 }

@@ -41,7 +41,7 @@ static struct counter arrivals[COUNTERS] LARGE;
 static struct {
     uint32_t process;
     const struct points_program *program; /* NULL until there are threads */
-    uint64_t seed;
+    uint64_t seed, fresh;
     uint64_t round_ends;
     uint32_t round, traps;
     uint64_t stamp; /* of this round; it differs from all that a parent process used */
@@ -108,6 +108,12 @@ bool holds_are_made(void)
     return schedule && schedule->kind != SCHEDULE_ONLY_SLEEPS;
 }
 
+static bool may_hold(void)
+{
+    return shim_world == WORLD_LIVE && !stream.unkept && !stream.is_linking && !process_vfork_child &&
+           !self.keeps_turn && !self.companion;
+}
+
 /* ---- rounds ---- */
 
 static bool is_listed_now(const struct schedule_hold *h)
@@ -141,8 +147,8 @@ static void points_select(void)
 static void round_begin(uint32_t round, uint64_t ends)
 {
     const char *name = stream.slot->node ? stream.run->node[stream.slot->node] : stream.slot->name;
-    const uint64_t fresh = simulated ? simulated->fresh : 0;
-    now.seed = schedule_draw(schedule->seed ^ fresh, schedule_key(name), now.program ? 0 : stream.process);
+    now.fresh = simulated ? simulated->fresh : 0;
+    now.seed = schedule_draw(schedule->seed ^ now.fresh, schedule_key(name), now.program ? 0 : stream.process);
     now.round = round;
     now.round_ends = ends;
     now.traps = 0;
@@ -159,6 +165,15 @@ static void round_begin(uint32_t round, uint64_t ends)
     const uint64_t began = hold_now();
     points_select();
     now.round_ends += ROUND_PER_SETUP * (hold_now() - began);
+}
+
+/* A short test ends within one round, so a plan's step `fresh` cannot wait for the next. Listed holds have no seed, and
+ * their visits count from the beginning of the round. */
+void holds_follow_seed(void)
+{
+    const bool is_drawn = holds_are_made() && schedule->kind != SCHEDULE_ONLY_LISTED && now.process == stream.process;
+    if (is_drawn && simulated && simulated->fresh != now.fresh && may_hold())
+        round_begin(now.round, now.round_ends);
 }
 
 static void program_load(void)
@@ -194,6 +209,7 @@ static void round_check(bool has_threads)
         const uint64_t passed = 1 + (time - now.round_ends) / SCHEDULE_ROUND;
         round_begin(now.round + (uint32_t)passed, now.round_ends + passed * SCHEDULE_ROUND);
     }
+    holds_follow_seed();
 }
 
 /* ---- one visit ---- */
@@ -250,12 +266,6 @@ static struct decision decide(uint32_t key)
         schedule_choose(schedule->kind, now.seed, now.round, key, c->count, baton_threads + parked_count);
     c->is_done = choice.is_last || has_trapped_enough();
     return (struct decision){.ns = choice.ns ? budget_take(choice.ns) : 0, .visit = c->count, .is_last = c->is_done};
-}
-
-static bool may_hold(void)
-{
-    return shim_world == WORLD_LIVE && !stream.unkept && !stream.is_linking && !process_vfork_child &&
-           !self.keeps_turn && !self.companion;
 }
 
 /* ---- calls ---- */
@@ -427,6 +437,8 @@ static bool point_hold(const struct point *p, struct hold *h)
     /* After a hold, a replay counts the thread's going on as an arrival. */
     if (stream.events != events && !arrival_count(p->at))
         point_release(p, POINT_FOR_ALL);
+    if (stream.events != events)
+        holds_follow_seed();
     if (is_last && stamp == now.stamp && !parked_find(0, p->at))
         point_release(p, POINT_FOR_HOLDS);
     return false;

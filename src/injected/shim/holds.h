@@ -37,6 +37,7 @@ extern struct schedule *schedule; /* NULL: this process has no holds */
 void holds_begin(void);
 bool holds_are_made(void); /* false: there are at most sleeps, which must not change the run before them */
 void holds_before_call(const struct call *call);
+void holds_follow_seed(void); /* Call it only next to a record. */
 bool holds_answer(const struct call *call, long *result);
 bool holds_trapped(ucontext_t *frame); /* false: the breakpoint is not ours */
 
