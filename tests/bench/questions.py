@@ -75,7 +75,7 @@ def copied_seconds(side, project):
 def measure(side, project, program):
     shutil.rmtree(side.home / ".cache/drd", ignore_errors=True)
     shutil.copy(project / "recorded.drd", project / "a.drd")
-    replay = statistics.median(timed(side, "drd replay a.drd", project)[0] for _ in range(REPLAYS))
+    replay = statistics.median(timed(side, "drd replay a.drd", project, (0, 2))[0] for _ in range(REPLAYS))
     explain, answer = timed(side, "drd explain a.drd", project, (0, 1))
 
     step = re.search(r"\b\w+@\d+\.\d+", answer)[0]

@@ -12,7 +12,7 @@ record() {
     rm -f "$scratch/$1.drd"
     KILL=no RATE=0 COMMANDS=$2 WINDOW=16 "$tools/measure" "$scratch/$1.record" "$drd" record -o "$scratch/$1.drd" \
         --only libraft_kv -- sh "$workload/libraft.sh" >"$scratch/said" 2>&1 || { tail -n 5 "$scratch/said" >&2; exit 1; }
-    "$drd" replay --json "$scratch/$1.drd" >"$scratch/json" || { cat "$scratch/json" >&2; exit 1; }
+    "$drd" replay --json "$scratch/$1.drd" >"$scratch/json" || [ $? -eq 2 ] || { cat "$scratch/json" >&2; exit 1; }
     member events <"$scratch/json"
 }
 
@@ -23,7 +23,7 @@ line() {
 }
 
 report() {
-    "$tools/measure" "$scratch/$1.replay" "$drd" replay "$scratch/$1.drd"
+    "$tools/measure" "$scratch/$1.replay" "$drd" replay "$scratch/$1.drd" || [ $? -eq 2 ]
     echo "$1: $2 events, $(du -b "$scratch/$1.drd" | cut -f 1) bytes"
     line "  recording and indexing" "$scratch/$1.record"
     line "  replaying" "$scratch/$1.replay"

@@ -27,7 +27,7 @@ simulate() {
 }
 
 replays() {
-    "$drd" replay "$1" >"$scratch/replay" 2>&1 && return
+    { "$drd" replay "$1" >"$scratch/replay" 2>&1 || [ $? -eq 2 ]; } && return # 2: a loop polls
     echo "run $2 does not replay:"
     tail -n 12 "$scratch/replay"
     return 1

@@ -76,7 +76,7 @@ run recorded 60 "$drd" record -o "$scratch/run.drd" -- "$@"
 sed -i '/^drd: recorded /d;/^drd: warning: .* is executed, but its effects are not recorded/d; /^drd: warning: .* another program traces it/d' "$scratch/recorded.err" # DRD's own last word
 for what in status out err; do same $what recorded; done
 run replay 90 "$drd" replay --timeout 60 "$scratch/run.drd"
-if [ "$(cat "$scratch/replay.status")" != 0 ]; then
+if ! grep -qx '[02]' "$scratch/replay.status"; then # 2: all calls match, but a preemption was inexact
     head -n 12 "$scratch/replay.err" "$scratch/replay.out"
     failed "replay ended with $(cat "$scratch/replay.status")"
 fi

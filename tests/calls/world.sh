@@ -54,7 +54,7 @@ fi
 for what in status out err; do compare first second $what; done
 "$SAME" "$scratch/first.drd" "$scratch/second.drd" || failed "two runs of one seed differ"
 run replay 90 "$DRD" replay --timeout 60 "$scratch/first.drd"
-if [ "$(cat "$scratch/replay.status")" != 0 ]; then
+if ! grep -qx '[02]' "$scratch/replay.status"; then # 2: all calls match, but a preemption was inexact
     head -n 12 "$scratch/replay.err" "$scratch/replay.out"
     failed "replay ended with $(cat "$scratch/replay.status")"
 fi

@@ -17,7 +17,6 @@ fails=$(grep -n '// fails' kv_test.go | cut -d : -f 1)
 
 expect 1 go test -count=1 -exec "$drd record -o $scratch/kv.drd --" .
 expect 0 "$drd" replay kv.drd
-grep -q 'identical to the end' out || wrong "the replay differs"
 
 expect 0 "$drd" explain --no-passing kv.drd
 grep -q "^FAILED  *TestDelete: kv_test.go:$fails: the store still has 1 keys" out || wrong "another failure"

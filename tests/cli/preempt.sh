@@ -38,7 +38,7 @@ for mode in multiplies scans copies phases recurses waits timer urgent faults ha
     ! grep -q 'interrupted as' $mode.log || wrong "$mode: interrupted by time"
 done
 expect 0 "$drd" replay --json repeats.drd
-jq -e 'all(.processes[]; .inexact_preemptions == 0)' out >/dev/null || wrong "a later round is not exact"
+jq -e '.verified and .verdict == "identical"' out >/dev/null || wrong "a later round is not exact"
 grep -q 'while waiting' waits.log || wrong "a loop that waits is not recognized"
 exact held --chaos --seed 1 -- "$node" urgent
 
@@ -59,7 +59,12 @@ prints '^ended at' hits moves.drd n@1 "$site"
 
 # A loop without room for a jump is interrupted by time, and the run says so.
 record in-place -- "$node" in-place
-expect 0 "$drd" replay in-place.drd
+expect 2 "$drd" replay --json in-place.drd
+jq -e '.verdict == "unknown" and .verified == false and .inexact_preemptions > 0' out >/dev/null ||
+    wrong "JSON calls an inexact replay verified"
+expect 2 "$drd" replay -v in-place.drd
+lacks identical
+has 'events: not verified'
 has 'inexact preemptions: the calls match, but the memory may differ'
 expect 0 "$drd" show in-place.drd
 grep -q 'at a point that a replay finds by time' out || wrong "drd show does not count the interruptions by time"
@@ -77,7 +82,8 @@ event=$(sed -n '/not verified as unique/s/^n@\([0-9]*\) .*/\1/p' unverified.log)
 expect 0 "$drd" show --json unverified.drd
 grep -q '"unverified": *1' out || wrong "drd show does not count the unverified point"
 # The replay may still find the right round: it skips as many visits as the recorder has counted.
-if "$drd" replay unverified.drd >out 2>err; then
+if "$drd" replay unverified.drd >out 2>err || [ $? -eq 2 ]; then
+    has 'events: not verified'
     has '^1 inexact preemption'
 else
     has "likely cause: at event $event .* could not verify"

@@ -32,7 +32,7 @@ ends "$pollers" crowd
 expect 0 "$drd" show run.drd
 has ' [0-9]{2,3}  hold' # There are thousands if each wake shortens the waits.
 has 'in a loop that polls, whose rounds the simulator does not count'
-expect 0 "$drd" replay run.drd
+expect 2 "$drd" replay run.drd
 has 'inexact preemptions: the calls match, but the memory may differ'
 ends "$pollers" draw
 ends "$pollers" spinlock

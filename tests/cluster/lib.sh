@@ -121,9 +121,10 @@ record() {
     "$drd" record -o "$run" -- "$@" >"$run.said" 2>&1 || recorded=$?
 }
 
-# replay RUN: every process of it, from the run alone.
+# replay RUN: every process of it, from the run alone. With status 2 all calls match, but a preemption was inexact.
 replay() {
-    "$drd" replay "$1" >"$1.replayed" 2>&1 || { tail -n 30 "$1.replayed" >&2; fail "replay of $(basename "$1" .drd)"; }
+    "$drd" replay "$1" >"$1.replayed" 2>&1 || [ $? -eq 2 ] ||
+        { tail -n 30 "$1.replayed" >&2; fail "replay of $(basename "$1" .drd)"; }
 }
 
 # explain RUN STATUS [OPTION]: 0 no violation, 1 violated; what it says is in RUN.explained.

@@ -13,7 +13,7 @@ one() {
     [ "$recorded" -ne 77 ] || { cat "$run.said"; exit 77; }
     if [ "$recorded" -ne 0 ]; then
         why="recording ended with $recorded: $(tail -n 1 "$run.said")"
-    elif "$drd" replay "$run" >"$run.replayed" 2>&1; then
+    elif "$drd" replay "$run" >"$run.replayed" 2>&1 || [ $? -eq 2 ]; then
         rm -f "$run" "$run".*
         return 0
     else

@@ -256,7 +256,7 @@ class Checker:
             if "--gdb" in words:
                 words += ["--gdb-args", "-batch -readnever"]
             self.totals["commands"] += 1
-            statuses = ANSWERS if command in ("explain", "diff", "verify") else (0,)
+            statuses = ANSWERS if command in ("explain", "diff", "replay", "verify") else (0,)
             try:
                 seconds = SEARCH_SECONDS if command in SEARCHES else None
                 run.text(command, *SEARCHES.get(command, []), *words, statuses=statuses, seconds=seconds)

@@ -55,7 +55,8 @@ static bool secrets_check(const struct decryption *d, struct drd_error *e)
     const struct replay_options options = {.wanted = wanted, .is_implicit = true};
     struct replay *replay = is_safe ? replay_create(r->store, r->process, r->processes, &options, e) : NULL;
     const bool has_failed = is_safe && !(replay && replay_run(replay, e));
-    is_safe = is_safe && !has_failed && replay_verdict(replay) == DRD_EXIT_OK;
+    const int verdict = is_safe && !has_failed ? replay_verdict(replay) : DRD_EXIT_CANNOT;
+    is_safe = verdict == DRD_EXIT_OK || verdict == DRD_EXIT_UNKNOWN; /* Only what the processes sent matters. */
     replay_destroy(replay);
     free(wanted);
     if (has_failed || is_safe)

@@ -616,7 +616,11 @@ int replay_verdict(const struct replay *r)
         case REPLAY_HUNG: case REPLAY_NOT_BORN: case REPLAY_IMPOSSIBLE:
             verdict = DRD_EXIT_CANNOT;
             break;
-        case REPLAY_SKIPPED: case REPLAY_UNRECORDED: case REPLAY_IDENTICAL: case REPLAY_AT_EVENT:
+        case REPLAY_IDENTICAL: case REPLAY_AT_EVENT:
+            if (r->result[i].inexact_preemptions && verdict == DRD_EXIT_OK)
+                verdict = DRD_EXIT_UNKNOWN;
+            break;
+        case REPLAY_SKIPPED: case REPLAY_UNRECORDED:
             break;
         }
     return verdict;

@@ -74,7 +74,7 @@ struct replay *replay_create(struct store *s, const struct store_process *proces
 /* Check the machine and all files, then drive. False if it could not be done at all or was interrupted. */
 bool replay_run(struct replay *r, struct drd_error *e);
 const struct replay_result *replay_result(const struct replay *r, size_t index);
-/* Exit code of the whole: DRD_EXIT_OK, _DIFFERS or _CANNOT. */
+/* Exit code of the whole: DRD_EXIT_OK, _DIFFERS or _CANNOT; _UNKNOWN if all calls match, but a preemption was inexact. */
 int replay_verdict(const struct replay *r);
 bool replay_echo_is_open(const struct replay *r); /* what was echoed last did not end with a line */
 void replay_destroy(struct replay *r); /* accepts NULL; ends what still runs */

@@ -219,7 +219,7 @@ static bool drive(struct job *job, struct cmd_context *c, const char *path, int 
     if (ok)
         (c->json ? replay_print_json : replay_print_text)(&print);
     *code = ok ? replay_verdict(r) : DRD_EXIT_OK;
-    if (!ok || *code != DRD_EXIT_OK)
+    if (!ok || (*code != DRD_EXIT_OK && *code != DRD_EXIT_UNKNOWN))
         warn_of_masked(job->store);
     replay_destroy(r);
     return ok;
@@ -286,7 +286,7 @@ const struct drd_command cmd_replay = {
             "drd-message, drd-chain, drd-watch, drd-finish. reverse-continue, reverse-next\n"
             "and watchpoints work too.\n"
             "\n"
-            "Exit status: 0 identical, 1 diverged, 125 cannot be replayed, 128 no such run,\n"
-            "node or event.\n",
+            "Exit status: 0 identical, 1 diverged, 2 not verified because a preemption was\n"
+            "inexact, 125 cannot be replayed, 128 no such run, node or event.\n",
     .run = run,
 };

@@ -60,7 +60,8 @@ static bool trial_run(const struct stage *stage, const char *const *words, struc
     char message[500];
     first_line_read(output, message, sizeof message);
     fclose(output);
-    if (status == 0)
+    const bool is_inexact = !strcmp(words[1], "replay") && WIFEXITED(status) && WEXITSTATUS(status) == DRD_EXIT_UNKNOWN;
+    if (status == 0 || is_inexact) /* On arm64, no preemption is exact. */
         return true;
 
     if (!*message)

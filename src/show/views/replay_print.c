@@ -12,6 +12,7 @@
 #include "util/text.h"
 
 #define DETAILS 3 /* differences told in full: they fill a screen */
+#define NOT_VERIFIED "not verified"
 
 static const char *const words[] = {
     [REPLAY_SKIPPED] = "skipped", [REPLAY_UNRECORDED] = "not recorded", [REPLAY_IDENTICAL] = "identical",
@@ -22,6 +23,17 @@ static const char *const words[] = {
 static bool is_good(enum replay_outcome outcome)
 {
     return outcome == REPLAY_IDENTICAL || outcome == REPLAY_AT_EVENT;
+}
+
+/* All its calls match, but a thread may have stopped in another round of a loop. */
+static bool is_unverified(const struct replay_result *r)
+{
+    return is_good(r->outcome) && r->inexact_preemptions;
+}
+
+static const char *outcome_word(const struct replay_result *r)
+{
+    return r->outcome == REPLAY_IDENTICAL && is_unverified(r) ? NOT_VERIFIED : words[r->outcome];
 }
 
 static bool is_asked(enum replay_outcome outcome)
@@ -57,7 +69,9 @@ static void print_identical(const struct store_process *p, const struct replay_r
 {
     char count[TEXT_MAX], event[128];
     printf("%s, process %u: %s events, ", p->node, p->number, text_count(r->events, count, sizeof count));
-    if (p->complete)
+    if (is_unverified(r))
+        puts(NOT_VERIFIED);
+    else if (p->complete)
         puts("identical to the end");
     else
         printf("identical to its last event %s (the recording ends there: %s)\n", last(p, r, event, sizeof event),
@@ -79,7 +93,8 @@ static void print_line(const struct store_process *p, const struct replay_result
         print_identical(p, r);
         break;
     case REPLAY_AT_EVENT:
-        printf("%s, process %u: identical up to %s, stopped there\n", p->node, p->number, here(p, r, event, sizeof event));
+        printf("%s, process %u: %s up to %s, stopped there\n", p->node, p->number,
+               is_unverified(r) ? NOT_VERIFIED : "identical", here(p, r, event, sizeof event));
         break;
     case REPLAY_DIFFERS:
         printf("%s, process %u: diverged at %s\n", p->node, p->number, here(p, r, event, sizeof event));
@@ -142,7 +157,7 @@ static void print_processes(const struct replay_print *print)
 }
 
 struct totals {
-    size_t nodes, helpers, processes, good, stopped;
+    size_t nodes, helpers, processes, good, stopped, unverified;
     uint64_t events, start, end;
     uint64_t inexact; /* preemptions of the processes that did not diverge */
 };
@@ -168,6 +183,7 @@ static struct totals add_up(const struct replay_print *print)
             ++*(store_process_is_helper(p) ? &t.helpers : &t.nodes);
         t.good += is_good(r->outcome);
         t.stopped += r->outcome == REPLAY_AT_EVENT;
+        t.unverified += is_unverified(r);
         t.events += r->events;
         t.inexact += is_good(r->outcome) ? r->inexact_preemptions : 0;
         t.start = p->start && p->start < t.start ? p->start : t.start;
@@ -176,17 +192,21 @@ static struct totals add_up(const struct replay_print *print)
     return t;
 }
 
-static void print_outcomes(const struct replay_print *print)
+static void print_outcomes(const struct replay_print *print, size_t unverified)
 {
     const char *separator = "";
     for (int outcome = REPLAY_IDENTICAL; outcome <= REPLAY_IMPOSSIBLE; outcome++) {
         size_t n = 0;
-        for (size_t i = 0; i < print->count; i++)
-            n += (int)replay_result(print->replay, i)->outcome == outcome;
+        for (size_t i = 0; i < print->count; i++) {
+            const struct replay_result *r = replay_result(print->replay, i);
+            n += (int)r->outcome == outcome && !is_unverified(r);
+        }
         if (n)
             printf("%s%zu %s", separator, n, words[outcome]);
         separator = n ? ", " : separator;
     }
+    if (unverified)
+        printf("%s%zu " NOT_VERIFIED, separator, unverified);
 }
 
 void replay_print_text(const struct replay_print *print)
@@ -203,12 +223,14 @@ void replay_print_text(const struct replay_print *print)
     if (t.processes > t.nodes + t.helpers)
         printf("%zu processes, ", t.processes);
     printf("%s events: ", text_count(t.events, events, sizeof events));
-    if (t.good == t.processes && !t.stopped)
+    if (t.good == t.processes && t.unverified)
+        printf(NOT_VERIFIED);
+    else if (t.good == t.processes && !t.stopped)
         printf("identical to the end");
     else if (t.good == t.processes && t.stopped == t.processes)
         printf("identical up to there");
     else
-        print_outcomes(print);
+        print_outcomes(print, t.unverified);
     printf(" (%s", text_duration(print->duration, took, sizeof took));
     if (t.end > t.start)
         printf("; recorded %s", text_duration(t.end - t.start, recorded, sizeof recorded));
@@ -222,7 +244,7 @@ static void print_json_process(struct json_writer *j, const struct store_process
     jw_put_uint(j, "process", p->number);
     jw_put_string(j, "node", p->node);
     jw_put_uint(j, "incarnation", p->incarnation);
-    jw_put_string(j, "outcome", words[r->outcome]);
+    jw_put_string(j, "outcome", outcome_word(r));
     jw_put_uint(j, "events", r->events);
     jw_put_uint(j, "recorded_events", p->events);
     jw_put_bool(j, "complete", p->complete);
@@ -261,6 +283,8 @@ void replay_print_json(const struct replay_print *print)
     jw_put_uint(&j, "duration_ns", print->duration);
     jw_put_uint(&j, "recorded_ns", t.end > t.start ? t.end - t.start : 0);
     jw_put_string(&j, "unrecorded", print->unrecorded);
+    jw_put_bool(&j, "verified", verdict == DRD_EXIT_OK);
+    jw_put_uint(&j, "inexact_preemptions", t.inexact);
     jw_put_array(&j, "processes");
     for (size_t i = 0; i < print->count; i++)
         if (replay_result(print->replay, i)->outcome != REPLAY_SKIPPED)

@@ -16,7 +16,15 @@ import tempfile
 import programs
 
 PATIENCE = 600  # seconds for one command
-OUTCOMES = ("exact", "diverged at a preemption", "diverged later", "hung", "wrong, and called identical")
+OUTCOMES = (
+    "exact",
+    "diverged at a preemption",
+    "diverged later",
+    "hung",
+    "wrong, and not verified",
+    "wrong, and called identical",
+)
+NOT_VERIFIED = 2  # exit status
 
 
 def run(folder, *words):
@@ -37,9 +45,11 @@ def outcome_of(drd, program, folder):
     assert " rounds, " in printed
 
     replay = run(folder, drd, "replay", "--echo", "loop.drd")
-    if replay.returncode == 0:
+    if replay.returncode in (0, NOT_VERIFIED):
         is_same = all(line in replay.stdout for line in printed.splitlines(keepends=True))
-        return "exact" if is_same else "wrong, and called identical"
+        if is_same:
+            return "exact"
+        return "wrong, and not verified" if replay.returncode else "wrong, and called identical"
     (folder / "replay.txt").write_text(replay.stdout + replay.stderr)
     if "hung" in replay.stdout:
         return "hung"
