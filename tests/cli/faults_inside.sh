@@ -83,7 +83,7 @@ grep -q 'fault_rule 1' out || wrong "the broken rule is no failure"
 "$drd" explain --json --no-source two.drd >out || true
 jq -e '.cause.class == "T01" and (.chain | any(.text | startswith("DRD stalls")))' out >/dev/null || wrong "the chain lacks the fault"
 expect 0 "$drd" whatif two.drd --jobs 1 --drop "$(jq -r '.inside_faults[0].event' out)"
-grep -q '^UNCHANGED  1 of 1 violated' out || wrong "whatif does not repeat the faults"
+grep -q '^UNCHANGED  1 of 1 failed' out || wrong "whatif does not repeat the faults"
 unset BUG
 expect 0 "$drd" verify two.drd --runs 2 --jobs 1 -- ./ballot.test -test.run '^TestCalls$'
 grep -q '^FAULT  *stall for' out || wrong "verify does not repeat the faults"

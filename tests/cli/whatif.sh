@@ -37,11 +37,11 @@ END
 
 # explain names the event at which the acknowledgement arrives: that is the same message
 expect 0 "$drd" whatif --drop "$cause" base.drd
-grep -q '^CHANGED    0 of 1 violated' out || wrong "dropped where it arrives"
+grep -q '^CHANGED    0 of 1 failed' out || wrong "dropped where it arrives"
 
 expect 1 "$drd" whatif --delay "$ack=200ms" --seeds 2 -o . base.drd
-grep -q '^UNCHANGED  2 of 2 violated, 2 with the same fingerprint' out || wrong "late: unchanged"
-grep -q '^CHANGED    2 of 2 violated, 2 with the same fingerprint' out || wrong "late: changed"
+grep -q '^UNCHANGED  2 of 2 failed, 2 with the same fingerprint' out || wrong "late: unchanged"
+grep -q '^CHANGED    2 of 2 failed, 2 with the same fingerprint' out || wrong "late: changed"
 for run in same-1 same-2 changed-1 changed-2; do
     expect 0 "$drd" replay "$run.drd"
 done
@@ -56,7 +56,7 @@ expect 0 "$build/tests/tools/same" base.drd same-0.drd
 answer=$("$drd" log --all base.drd --no-pager --node n1 --from "$cause" | awk '/write .* "1 STAT/ { print $1; exit }')
 expect 1 "$drd" whatif --before "$answer" "$cause" -o . base.drd
 grep -q "^CHANGE     $answer before $cause" out || wrong "before: $(cat out)"
-grep -q '^CHANGED    1 of 1 violated, 1 with the same fingerprint' out || wrong "before: $(cat out)"
+grep -q '^CHANGED    1 of 1 failed, 1 with the same fingerprint' out || wrong "before: $(cat out)"
 expect 0 "$drd" replay changed-0.drd
 early=$("$drd" log same-0.drd --no-pager --node n1 --kind mark | awk '/mark commit 3 / { sub(".*@", "", $1); print $1 }')
 late=$("$drd" log changed-0.drd --no-pager --node n1 --kind mark | awk '/mark commit 3 / { sub(".*@", "", $1); print $1 }')

@@ -27,7 +27,7 @@ whatif() {
     run=$1 violated=$2
     shift 2
     expect "$violated" "$drd" whatif "$run" "$@"
-    grep -q '^UNCHANGED  1 of 1 violated' out && grep -q "^CHANGED    $violated of 1 violated" out &&
+    grep -q '^UNCHANGED  1 of 1 failed' out && grep -q "^CHANGED    $violated of 1 failed" out &&
         ! grep -q 'was not applied' out || wrong "$run $*"
 }
 
@@ -49,6 +49,6 @@ done
 # A dropped request of `drd fault` injects nothing.
 expect 0 env BETWEEN="$drd fault cut n3" "$drd" simulate -o cut.drd -- sh election.sh
 expect 1 "$drd" whatif cut.drd --drop "$(event cut.drd 'drd#1' '"cut n3')"
-grep -q '^UNCHANGED  0 of 1 violated' out && grep -q '^CHANGED    1 of 1 violated' out || wrong "the fault was injected"
+grep -q '^UNCHANGED  0 of 1 failed' out && grep -q '^CHANGED    1 of 1 failed' out || wrong "the fault was injected"
 refuse 129 'drd: an event of the node drd cannot be changed*' "$drd" whatif --drop drd@0 cut.drd
 leave

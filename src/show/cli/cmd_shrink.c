@@ -10,6 +10,7 @@
 #include "cli/duration.h"
 #include "diagnose/diagnose.h"
 #include "doc/escape.h"
+#include "explore/lost_check.h"
 #include "protocol/protocol.h"
 #include "runner/typed.h"
 #include "simulate/plan_holds.h"
@@ -300,6 +301,7 @@ static bool shrink_in(struct cmd_context *c, const struct shrink_origin *from, c
     bool good = (!duration || duration_read(duration, &o.seconds, &c->error)) &&
                 reduce(from, &o, path, &r, &c->error) && typed_inherit(path, from->path, &c->error) &&
                 cause_find(from, &o, path, &r, &c->error);
+    good = lost_check_is_absent(&c->error) && good;
     progress_finish(&t.bar);
     if (good && c->json)
         print_json(&t, from, &r, path);
@@ -337,6 +339,7 @@ static int run_shrink(struct cmd_context *c)
     if (jobs < 0)
         return error_set(&c->error, DRD_EXIT_USAGE, "--jobs expects a number of at least 1"), cmd_failed(c);
     explore_newest_file_set((uint64_t)newest_file);
+    lost_check_watch();
     /* The scratch directory is beside the target, so that a run can be renamed to it. */
     bool good = refs_resolve(c->argc ? c->argv[0] : "@", path, &c->error) && shrink_origin_read(&from, path, &c->error) &&
                 target_choose(&target, &c->error) && temporary_tree_create_locked(target.path, scratch, &c->error);
@@ -372,6 +375,6 @@ const struct drd_command cmd_shrink = {
             "Ctrl-C stops and keeps what was found so far.\n"
             "\n"
             "Exit status: 0 done, 5 RUN did not fail, 125 RUN cannot be simulated again or\n"
-            "does not fail again.\n",
+            "does not fail again, or DRD crashed while checking a run.\n",
     .run = run_shrink,
 };

@@ -11,6 +11,7 @@
 #include "cause/inside.h"
 #include "cli/cmd.h"
 #include "explore/again.h"
+#include "explore/lost_check.h"
 #include "protocol/protocol.h"
 #include "simulate/question.h"
 #include "source/noting.h"
@@ -61,7 +62,8 @@ struct whatif {
 
 /* Of one side: with the change, or without it. */
 struct tally {
-    unsigned runs, violated, same, broken, missed;
+    unsigned runs, passed, failed, broken, missed;
+    unsigned violated, same; /* of the failed runs */
     char why[400], title[256];
 };
 
@@ -289,16 +291,22 @@ static void count(struct tally *t, const struct explore_outcome *o, const char *
 {
     t->runs++;
     t->missed += o->missed;
-    if (!o->done) {
+    switch (explore_run_outcome(o)) {
+    case RUN_PASSED:
+        t->passed++;
+        if (!*t->title)
+            text_copy(o->result.title, t->title, sizeof t->title);
+        break;
+    case RUN_FAILED:
+        t->failed++;
+        t->violated += o->result.kind == TRIAGE_VIOLATION || o->result.kind == TRIAGE_FAULT_RULE;
+        t->same += text_is(o->result.fingerprint, fingerprint);
+        text_copy(o->result.title, t->title, sizeof t->title);
+        break;
+    default:
         t->broken++;
-        snprintf(t->why, sizeof t->why, "%s", o->why);
-        return;
+        text_copy(o->done && *o->result.note ? o->result.note : o->why, t->why, sizeof t->why);
     }
-    bool violated = o->result.kind == TRIAGE_VIOLATION || o->result.kind == TRIAGE_FAULT_RULE;
-    t->violated += violated;
-    t->same += violated && !strcmp(o->result.fingerprint, fingerprint);
-    if (!*t->title || violated)
-        snprintf(t->title, sizeof t->title, "%s", *o->result.title ? o->result.title : "no violation was seen");
 }
 
 /* From $TMPDIR to where it is kept, which may be another file system. */
@@ -344,7 +352,7 @@ static enum again_next run_ended(void *context, size_t which, const struct explo
     struct running *r = context;
     const struct again_change *j = &r->job[which];
     count(&r->tally[j->more != NULL], o, r->fingerprint);
-    return keep_run(path, j, e) ? AGAIN_GO_ON : AGAIN_ERROR;
+    return lost_check_is_absent(e) && keep_run(path, j, e) ? AGAIN_GO_ON : AGAIN_ERROR;
 }
 
 /* With the change and without it, in turns. */
@@ -372,12 +380,18 @@ static bool run_all(struct whatif *w, const char *fingerprint, struct tally tall
 
 static void tally_print(const char *name, const struct tally *t)
 {
-    printf("%-10s %u of %u violated", name, t->violated, t->runs);
-    if (t->violated)
+    printf("%-10s %u of %u failed", name, t->failed, t->runs);
+    if (t->failed)
         printf(", %u with the same fingerprint", t->same);
-    if (t->broken)
-        printf("; %u could not be checked: %s", t->broken, t->why);
-    printf("; %s\n", t->title);
+    if (*t->title && (t->failed || !t->broken)) {
+        fputs("; ", stdout);
+        text_plain(t->title, stdout);
+    }
+    if (t->broken) {
+        printf("; %u could not be checked: ", t->broken);
+        text_plain(t->why, stdout);
+    }
+    putchar('\n');
     if (t->missed)
         printf("           in %u of them the change was not applied: the event did not occur, or cannot be changed in "
                "this way\n",
@@ -388,6 +402,8 @@ static void tally_json(struct json_writer *j, const char *key, const struct tall
 {
     jw_put_object(j, key);
     jw_put_uint(j, "runs", t->runs);
+    jw_put_uint(j, "passed", t->passed);
+    jw_put_uint(j, "failed", t->failed);
     jw_put_uint(j, "violated", t->violated);
     jw_put_uint(j, "same_fingerprint", t->same);
     jw_put_uint(j, "not_judged", t->broken);
@@ -429,21 +445,24 @@ static void print_text(const struct whatif *w, const struct tally tally[2])
         tally_print("CHANGED   ", &tally[1]);
 }
 
-/* 0: with the change nothing is violated; 1: something still is; 125: not judged. */
+/* If there is a change, the runs without it are the control, and are expected to fail. */
 static int status_of(const struct tally tally[2])
 {
     const struct tally *told = &tally[tally[1].runs ? 1 : 0];
-    if (tally[0].broken == tally[0].runs || told->broken == told->runs || told->missed == told->runs)
+    if (told->missed == told->runs)
         return DRD_EXIT_CANNOT;
-    return told->violated ? DRD_EXIT_DIFFERS : DRD_EXIT_OK;
+    if (told->failed)
+        return DRD_EXIT_DIFFERS;
+    return tally[0].broken || told->broken ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }
 
 static bool whatif_run(struct whatif *w, struct cmd_context *c, struct tally tally[2])
 {
+    lost_check_watch();
     bool ok = run_read(w, &c->error) && changes_read(w, &c->error) &&
               run_all(w, w->origin.result.fingerprint, tally, &c->error);
     /* what was recorded cannot be gone on from: that is all there is to tell */
-    if (ok && *w->origin.recording && tally[0].broken == tally[0].runs)
+    if (ok && *w->origin.recording && tally[0].broken == tally[0].runs && !tally[1].failed)
         ok = error_set(&c->error, DRD_EXIT_CANNOT, "%s", tally[0].why);
     if (ok && c->json)
         print_json(w, w->origin.result.fingerprint, tally);
@@ -483,6 +502,9 @@ const struct drd_command cmd_whatif = {
     .options = options,
     .help = "Repeats RUN exactly up to the changed event, applies the change, and simulates\n"
             "the rest. With --seeds, continues K times with the change and K times without\n"
-            "it, each with a new seed.\n",
+            "it, each with a new seed.\n"
+            "\n"
+            "Exit status: 0 all runs with the change passed, 1 one of them failed, 125 a run\n"
+            "could not be checked or the change was never applied.\n",
     .run = run,
 };
