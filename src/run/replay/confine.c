@@ -9,6 +9,7 @@
 #include <linux/seccomp.h>
 #include <sched.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
@@ -150,7 +151,7 @@ static const uint32_t own_only[] = {SYS_prlimit64, SYS_sched_setaffinity};
 #define SKIP_UNLESS(test, value, count) (struct sock_filter) BPF_JUMP(BPF_JMP | test | BPF_K, value, 0, count)
 #define SKIP_IF(test, value, count) (struct sock_filter) BPF_JUMP(BPF_JMP | test | BPF_K, value, count, 0)
 
-/* The simulator listens on a local socket, and puts its processes into groups. */
+/* The simulator listens on a local socket, and puts its processes into groups. Python cannot start without FIOCLEX. */
 static struct sock_filter *simulator_calls_allow(struct sock_filter *at)
 {
     *at++ = SKIP_IF(BPF_JEQ, SYS_bind, 1);
@@ -163,8 +164,10 @@ static struct sock_filter *simulator_calls_allow(struct sock_filter *at)
     *at++ = RETURN(SECCOMP_RET_ERRNO | EPERM);
     *at++ = RETURN(SECCOMP_RET_ALLOW);
 
-    *at++ = SKIP_UNLESS(BPF_JEQ, SYS_ioctl, 4);
+    *at++ = SKIP_UNLESS(BPF_JEQ, SYS_ioctl, 6);
     *at++ = LOAD(args[1]);
+    *at++ = SKIP_IF(BPF_JEQ, FIOCLEX, 3);
+    *at++ = SKIP_IF(BPF_JEQ, FIONCLEX, 2);
     *at++ = SKIP_IF(BPF_JEQ, FIONBIO, 1);
     *at++ = RETURN(SECCOMP_RET_ERRNO | EPERM);
     *at++ = RETURN(SECCOMP_RET_ALLOW);
@@ -230,4 +233,17 @@ bool confine_self(const struct confinement *confinement)
     is_complete &= capabilities_drop();
     is_complete &= calls_restrict(confinement->spool != NULL);
     return is_complete;
+}
+
+bool confine_command(const char *directory, const char *spool)
+{
+    const char *everything = "/";
+    const struct confinement confinement = {
+        .directory = directory, .spool = spool, .readable = &everything, .readables = 1};
+    if (setenv("DRD_SPOOL_BASE", spool, 1) || setenv("TMPDIR", spool, 1))
+        return false;
+
+    const bool is_available = confine_is_available();
+    const bool hides_settings = confine_proc();
+    return (confine_self(&confinement) && hides_settings) || !is_available;
 }

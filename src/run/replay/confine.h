@@ -35,4 +35,8 @@ bool confine_proc(void);
  * all of it was applied. */
 bool confine_self(const struct confinement *confinement);
 
+/* Confines the caller for a whole command, which may read all files because nobody knows which it needs. `spool` must
+ * exist, and becomes its temporary directory. False if the kernel has all that this needs, and it failed anyway. */
+bool confine_command(const char *directory, const char *spool);
+
 #endif

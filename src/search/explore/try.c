@@ -131,20 +131,12 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
     return true;
 }
 
-/* Nobody knows which files the command needs, so it may read all. It writes only beside `path`, in a temporary directory. */
+/* The command writes only beside `path`, in a temporary directory. */
 static bool simulator_confine(const char *path, const char *spool)
 {
     char directory[PATH_MAX];
     snprintf(directory, sizeof directory, "%s", path);
-    const char *everything = "/";
-    const struct confinement confinement = {
-        .directory = dirname(directory), .spool = spool, .readable = &everything, .readables = 1};
-    if (mkdir(spool, 0700) || setenv("DRD_SPOOL_BASE", spool, 1) || setenv("TMPDIR", spool, 1))
-        return false;
-
-    const bool is_available = confine_is_available();
-    const bool hides_settings = confine_proc();
-    return (confine_self(&confinement) && hides_settings) || !is_available;
+    return !mkdir(spool, 0700) && confine_command(dirname(directory), spool);
 }
 
 static int (*simulator)(int argc, char **argv);
