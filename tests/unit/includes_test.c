@@ -40,7 +40,7 @@ static const struct arrow {
     {"hook", "trace"},
     {"store", "trace"},
     {"results", ""},
-    {"runner", "results store trace"},
+    {"runner", "replay results store trace"},
     {"record", "store trace"},
     {"program", "store trace"},
     {"replay", "program store trace"},

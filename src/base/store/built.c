@@ -54,6 +54,21 @@ static bool program_write(const char *path, const char *data, size_t size, struc
     return false;
 }
 
+/* The digest is not cryptographic, and a build in the sandbox can choose the bytes of its program. */
+static bool has_contents(const char *path, const char *data, size_t size)
+{
+    char block[65536];
+    size_t done = 0;
+    ssize_t n = -1;
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    while (fd >= 0 && (n = read(fd, block, sizeof block)) > 0 && (size_t)n <= size - done &&
+           !memcmp(block, data + done, (size_t)n))
+        done += (size_t)n;
+    if (fd >= 0)
+        close(fd);
+    return !n && done == size;
+}
+
 bool built_keep(const char *directory, const char *program, char out[PATH_MAX], struct drd_error *e)
 {
     struct stat st = {0};
@@ -71,7 +86,7 @@ bool built_keep(const char *directory, const char *program, char out[PATH_MAX], 
     char own[PATH_MAX];
     snprintf(own, sizeof own, "%.3700s/%016" PRIx64, directory, (uint64_t)XXH3_64bits(data, size));
     snprintf(out, PATH_MAX, "%.3800s/%.255s", own, text_base_name(program));
-    const bool is_kept = directory_make(own, e) && (!access(out, X_OK) || program_write(out, data, size, e));
+    const bool is_kept = directory_make(own, e) && (has_contents(out, data, size) || program_write(out, data, size, e));
     utimensat(AT_FDCWD, own, NULL, 0);
     munmap(data, size);
     return is_kept;

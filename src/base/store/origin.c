@@ -4,10 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
 
 #include "store/internal.h"
 
 #define ORIGIN_FACT "origin"
+#define ORIGIN_ATTRIBUTE "user.drd.origin"
 #define ORIGIN_TEXT 96
 
 static bool identity_of(int fd, char out[ORIGIN_TEXT])
@@ -52,4 +55,33 @@ bool origin_set(const char *path, bool is_local)
     const bool is_set = s && (is_local ? origin_note(s, NULL) : store_fact_set(s, ORIGIN_FACT, "", NULL));
     store_close(s);
     return is_set;
+}
+
+/* Writing a download over the file keeps its inode and attributes, so the time of the last write counts too. */
+static bool text_identity_of(const char *path, char out[2 * ORIGIN_TEXT])
+{
+    struct stat st;
+    const int fd = open(path, O_PATH | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    const bool is_known = !fstat(fd, &st) && identity_of(fd, out);
+    if (is_known)
+        snprintf(out + strlen(out), ORIGIN_TEXT, " %lld.%09ld", (long long)st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
+    close(fd);
+    return is_known;
+}
+
+void origin_text_note(const char *path)
+{
+    char identity[2 * ORIGIN_TEXT];
+    if (text_identity_of(path, identity))
+        setxattr(path, ORIGIN_ATTRIBUTE, identity, strlen(identity), 0);
+}
+
+bool origin_text_is_local(const char *path)
+{
+    char identity[2 * ORIGIN_TEXT];
+    char noted[2 * ORIGIN_TEXT] = "";
+    return text_identity_of(path, identity) && getxattr(path, ORIGIN_ATTRIBUTE, noted, sizeof noted - 1) > 0 &&
+           !strcmp(identity, noted);
 }

@@ -16,4 +16,9 @@ bool origin_inherit(struct store *s, struct store *parent, struct drd_error *e);
 /* Changes the origin of a finished run. Returns false if the file cannot be written. */
 bool origin_set(const char *path, bool is_local);
 
+/* The same for a text file, which has no place for a note. An extended attribute holds its identity, if the file system
+ * has those. */
+void origin_text_note(const char *path);
+bool origin_text_is_local(const char *path);
+
 #endif

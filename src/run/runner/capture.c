@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "runner/build_sandbox.h"
 #include "store/built.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -93,13 +94,25 @@ static bool link_make(const struct build *b, const char *name, const char *targe
 bool capture_prepare(const struct build *b, enum capture_mode mode, char wrapper[PATH_MAX], struct drd_error *e)
 {
     char target[PATH_MAX];
-    if (mode == CAPTURE_KEEP && !(built_directory(target, e) && link_make(b, KEEP_LINK, target, wrapper, e)))
+    const char *copies = build_sandbox_is_open() ? b->scratch : target;
+    if (mode == CAPTURE_KEEP && !(built_directory(target, e) && link_make(b, KEEP_LINK, copies, wrapper, e)))
         return false;
     if (mode == CAPTURE_RUN && !link_make(b, RUN_LINK, ".", wrapper, e))
         return false;
     if (!realpath("/proc/self/exe", target))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot find the program file of drd");
     return link_make(b, WRAPPER, target, wrapper, e);
+}
+
+/* A confined wrapper cannot write to the store, so it has left its copy in the scratch directory. */
+static void program_fetch(struct words *command)
+{
+    char built[PATH_MAX];
+    char copy[PATH_MAX];
+    if (!built_directory(built, NULL) || !built_keep(built, *command->word, copy, NULL))
+        return;
+    words_remove(command, 0);
+    words_insert(command, 0, copy);
 }
 
 static void capture_read(const struct build *b, FILE *in, struct captures *all)
@@ -119,6 +132,8 @@ static void capture_read(const struct build *b, FILE *in, struct captures *all)
             build_environment_add(b, &c.environment, text);
     }
     free(text);
+    if (c.command.count && build_sandbox_is_open())
+        program_fetch(&c.command);
     if (c.command.count) {
         *ARRAY_ADD(all->item, all->count) = c;
         return;

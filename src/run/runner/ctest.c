@@ -154,6 +154,7 @@ const struct runner runner_ctest = {
     .name = "ctest",
     .recognize = ctest_recognize,
     .list = ctest_list,
+    .fits_sandbox = true,
     .project_files = "CTestTestfile.cmake",
     .usual_command = (char *const[]){"ctest", NULL},
     .error_marks = {"CMake Error"},

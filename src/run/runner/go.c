@@ -497,6 +497,7 @@ const struct runner runner_go = {
     .recognize = go_recognize,
     .list = go_list,
     .compiles = true,
+    .fits_sandbox = true,
     .project_files = "go.mod go.work",
     .usual_command = (char *const[]){"go", "test", "./...", NULL},
     .error_marks = {"drd: ", ".go:", "no Go files", "directory not found"},

@@ -65,5 +65,6 @@ const struct runner runner_gotestsum = {
     .recognize = gotestsum_recognize,
     .list = gotestsum_list,
     .compiles = true,
+    .fits_sandbox = true,
     .error_marks = {"drd: ", ".go:", "no Go files", "directory not found"},
 };

@@ -28,6 +28,7 @@ struct runner {
     /* Adds the wanted tests. With request->is_whole it may add one entry for each test program instead. */
     bool (*list)(struct build *b, struct drd_error *e);
     bool compiles;
+    bool fits_sandbox; /* Its listing needs no network, and writes neither in the project nor in the user's home. */
     const char *project_files; /* one of these files shows a project of this runner; blanks are between them */
     char *const *usual_command;
     const char *wrapper; /* a script of the project that replaces the first word, if it exists; may be NULL */
@@ -69,6 +70,7 @@ bool variables_go_reads_quotes(const char *program);
 
 /* ---- make.c ---- */
 
+bool make_is_program(char *const *command);
 bool make_runs_only_go_tests(const struct build *b, char *const *command);
 
 /* ---- capture.c ---- */

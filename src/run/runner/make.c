@@ -82,12 +82,14 @@ static struct recipes recipes_read(const char *at)
     return r;
 }
 
-bool make_runs_only_go_tests(const struct build *b, char *const *command)
+bool make_is_program(char *const *command)
 {
     const char *program = text_base_name(command[runner_env_length(command)]);
-    if (!words_listed("make gmake", program, strlen(program)))
-        return false;
+    return words_listed("make gmake", program, strlen(program));
+}
 
+bool make_runs_only_go_tests(const struct build *b, char *const *command)
+{
     struct words dry = {0};
     struct native_result r;
     words_add_all(&dry, command);
@@ -111,5 +113,6 @@ static bool make_list(struct build *b, struct drd_error *e)
 const struct runner runner_make = {
     .name = "make",
     .list = make_list,
+    .fits_sandbox = true,
     .error_marks = {"drd: ", ".go:", "no Go files", "directory not found", "*** "},
 };

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "runner/build_sandbox.h"
 #include "util/buffer.h"
 #include "util/monotonic.h"
 
@@ -41,7 +42,7 @@ static void child_become(const struct native_command *c, const int write_end[PIP
     const bool is_connected = nothing >= 0 && dup2(nothing, STDIN_FILENO) >= 0 &&
                               dup2(write_end[PIPE_OUTPUT], STDOUT_FILENO) >= 0 &&
                               dup2(write_end[c->is_merged ? PIPE_OUTPUT : PIPE_ERRORS], STDERR_FILENO) >= 0;
-    if (is_connected && native_enter(c->directory, c->environment))
+    if (is_connected && build_sandbox_enter() && native_enter(c->directory, c->environment))
         execvp(c->word[0], c->word);
     const int error = errno;
     _exit(write(write_end[PIPE_START], &error, sizeof error) < 0 ? 126 : 127);

@@ -116,7 +116,8 @@ static bool is_wanted(const struct build *b, const json_t *test)
 {
     const char *suite = jr_text(test, "classname");
     if (!json_object_get(test, "skipped") || !b->request->failed)
-        return build_wants(b, suite, jr_text(test, "name"));
+        return build_wants(b, suite, jr_text(test, "name")) ||
+               build_wants(b, "", jr_text(test, "id")); /* A run of drd catch names its test so. */
     build_selects_suite(b, suite);
     return failed_has_suite(&b->failed, suite);
 }
@@ -230,6 +231,7 @@ const struct runner runner_pytest = {
     .name = "pytest",
     .recognize = pytest_recognize,
     .list = pytest_list,
+    .fits_sandbox = true,
     .project_files = "pytest.ini conftest.py pyproject.toml",
     .usual_command = (char *const[]){"python3", "-m", "pytest", NULL},
     .error_marks = {"Error: ", "\nE   ", "error: ", "ERROR"},

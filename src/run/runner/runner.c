@@ -7,6 +7,7 @@
 
 #include "runner/gradle_whole.h"
 #include "runner/group.h"
+#include "runner/build_sandbox.h"
 #include "util/alloc.h"
 #include "util/secret.h"
 #include "util/temporary.h"
@@ -116,6 +117,8 @@ bool build_failed(const struct build *b, const struct native_result *r, struct d
         return error_set(e, DRD_EXIT_CANNOT, "the tests do not build: %s exited with status %d and printed nothing",
                          b->runner->name, r->status);
     const size_t length = strcspn(reason, "\r\n");
+    if (build_sandbox_is_open()) /* The caller has other advice. */
+        return error_set(e, DRD_EXIT_CANNOT, "%.*s", length < 380 ? (int)length : 380, reason);
     return error_set(e, DRD_EXIT_CANNOT, "the tests do not build: %.*s; run %s without drd to see all errors",
                      length < 380 ? (int)length : 380, reason, b->runner->name);
 }
@@ -236,7 +239,7 @@ static const char *script_warning(char *const *command)
     if (words_listed("bazel bazelisk", program, strlen(program)))
         return "DRD cannot list the tests of Bazel: the whole build is one slow test, and tests that a daemon "
                "runs or a cache answers are not checked; give the command of one test program";
-    if (words_listed("make gmake", program, strlen(program)))
+    if (make_is_program(command))
         return "the whole make command is one test, and each run includes its build steps; give the test command "
                "itself to search each test alone";
     if (gradle_may_run(command) && !text_is(program, "java"))
@@ -292,14 +295,28 @@ static void tests_join(struct build *b, const char *name)
     build_add(b, "", name, b->directory)->command = command;
 }
 
-static bool runner_list(struct build *b, struct drd_error *e)
+static bool scratch_make(struct build *b, struct drd_error *e)
 {
     /* Cargo and `go test -exec` split the wrapper's path at blanks. */
     const char *base = temporary_directory();
     const bool is_plain = !strpbrk(base, " \t'\"");
     snprintf(b->scratch, sizeof b->scratch, "%.3000s/drd-build-XXXXXX", is_plain ? base : "/tmp");
-    if (!mkdtemp(b->scratch))
-        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", b->scratch);
+    if (!mkdtemp(b->scratch)) {
+        error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", b->scratch);
+        *b->scratch = '\0';
+        return false;
+    }
+    return !b->request->is_foreign || build_sandbox_open(b->scratch, e);
+}
+
+static bool runner_list(struct build *b, struct drd_error *e)
+{
+    if (b->request->is_foreign && !b->runner->fits_sandbox)
+        return error_set(e, DRD_EXIT_CANNOT, "%s must write in the project", b->runner->name);
+    if (!*b->scratch && !scratch_make(b, e))
+        return false;
+    if (b->runner->compiles || b->runner == &runner_make)
+        build_sandbox_go_cache_make();
 
     const struct failed_tests *failed = b->request->failed;
     for (size_t i = 0; failed && i < failed->count; i++)
@@ -312,7 +329,6 @@ static bool runner_list(struct build *b, struct drd_error *e)
     failed_fini(&b->failed);
     free(b->is_selected);
     free(b->is_wanted);
-    temporary_tree_remove(b->scratch);
     return is_listed;
 }
 
@@ -340,7 +356,9 @@ bool runner_build(const struct runner_request *request, struct runner_tests *out
     char *typed = words_shell(request->command);
     secret_hide(typed, strlen(typed)); /* It becomes a test's name, which reports cut and escape. */
     b.runner = runner_find(request->command, &length);
-    if (!b.runner && !request->is_whole && make_runs_only_go_tests(&b, request->command))
+    const bool may_be_make = !b.runner && !request->is_whole && make_is_program(request->command);
+    bool is_listed = !may_be_make || scratch_make(&b, e); /* Even a dry run of make executes commands. */
+    if (may_be_make && is_listed && make_runs_only_go_tests(&b, request->command))
         b.runner = &runner_make;
     else if (b.runner && request->is_whole && !b.runner->compiles)
         b.runner = NULL;
@@ -348,7 +366,10 @@ bool runner_build(const struct runner_request *request, struct runner_tests *out
     for (size_t i = 0; i < length; i++)
         words_add(&b.launcher, request->command[i]);
     b.arguments = request->command + length;
-    bool is_listed = !b.runner || runner_list(&b, e);
+    is_listed = is_listed && (!b.runner || runner_list(&b, e));
+    build_sandbox_close();
+    if (*b.scratch)
+        temporary_tree_remove(b.scratch);
     if (!b.runner) {
         struct words *whole = &build_add(&b, "", typed, b.directory)->command;
         words_add_all(whole, request->command);

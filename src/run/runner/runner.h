@@ -58,6 +58,7 @@ struct runner_request {
     bool is_whole;                     /* the result is one test, which runs all that the command selects */
     const struct failed_tests *failed; /* take only these tests; NULL: all */
     const volatile int *stop;          /* may be NULL */
+    bool is_foreign;                   /* The command comes from elsewhere, so it builds in a sandbox. */
 };
 
 /* Builds natively, with debug information, and lists the tests. Errors: DRD_EXIT_CANNOT the command does not build,

@@ -35,7 +35,7 @@ struct baseline {
 
 /* ---- the failed run ---- */
 
-static bool command_names(char *const *command, const char *test)
+bool command_names(char *const *command, const char *test)
 {
     char *top = xstrndup(test, strcspn(test, "/"));
     bool is_named = false;
@@ -73,6 +73,14 @@ static void command_fill(struct verify_case *c, const struct shrink_origin *o, c
     store_close(run);
 }
 
+/* The directory selects the code that a command builds, and a run from elsewhere can name any directory. */
+static bool is_in_checkout(const struct relocation *relocation, const char *directory)
+{
+    char real[PATH_MAX];
+    return *relocation->from && realpath(directory, real) &&
+           (text_is(real, relocation->to) || text_is_below(real, relocation->to));
+}
+
 static void failure_fill(struct verify_case *c, const struct shrink_origin *o)
 {
     text_copy(o->result.test, c->test, sizeof c->test);
@@ -94,7 +102,7 @@ bool verify_baseline(struct verify_result *r, const char *run, const struct veri
     failure_fill(&b->build.subject, origin);
     failure_fill(&r->subject, origin);
     command_fill(&r->subject, origin, &b->build.relocation);
-    r->has_moved = *b->build.relocation.from;
+    r->has_moved = is_in_checkout(&b->build.relocation, r->subject.directory);
     r->is_foreign = origin->is_foreign;
     r->site = verify_site_of(&origin->result);
 

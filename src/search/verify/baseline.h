@@ -49,4 +49,7 @@ bool baseline_count_all(struct baseline *b, bool *is_final, struct drd_error *e)
 /* Finds out whether the failure needs its time of day. */
 bool baseline_clock_try(struct baseline *b, struct drd_error *e);
 
+/* Whether an argument selects the test, or the test that it is part of. */
+bool command_names(char *const *command, const char *test);
+
 #endif

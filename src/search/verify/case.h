@@ -78,6 +78,8 @@ void case_print(const struct verify_case *c, FILE *out);
 
 /* Whether the path has the suffix or the first line of a saved case. */
 bool case_is_file(const char *path);
+/* Whether the user or the project has chosen the file's command: DRD saved the file here, or git has it as it is. */
+bool case_is_own(const char *path);
 /* The file has the case's directory relative to its own. */
 bool case_load(struct verify_case *c, const char *path, struct drd_error *e);
 bool case_print_for(const struct verify_case *c, const char *path, FILE *out, struct drd_error *e);

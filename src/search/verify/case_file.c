@@ -8,12 +8,17 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "runner/native.h"
 #include "store/fault.h"
+#include "store/origin.h"
 #include "trace/watch.h"
 #include "util/alloc.h"
+#include "util/git.h"
 #include "util/text.h"
 #include "util/textfile.h"
+#include "verify/relocation.h"
 
 #define HEAD "drd-verify"
 #define VERSION "1"
@@ -334,6 +339,32 @@ bool case_is_file(const char *path)
     const bool has_head = text && !strncasecmp(text, HEAD " ", strlen(HEAD " "));
     free(text);
     return has_head;
+}
+
+/* A job's container may lack git, or git may refuse a checkout of another user. */
+static bool is_in_checkout(const char *path)
+{
+    char head[80];
+    char here[PATH_MAX];
+    char top[PATH_MAX];
+    char file[PATH_MAX];
+    return git_head(head, sizeof head) && getcwd(here, sizeof here) && checkout_top_find(here, top) &&
+           realpath(path, file) && text_is_below(file, top);
+}
+
+/* Only the repository of the current directory is asked, because a download may bring its own. */
+bool case_is_own(const char *path)
+{
+    if (origin_text_is_local(path))
+        return true;
+
+    struct native_result r;
+    char *const list[] = {"git", "--literal-pathspecs", "ls-files", "-t", "--cached", "--modified",
+                          "--",  (char *)path,          NULL};
+    const bool is_listed = native_run(&(struct native_command){.word = list}, &r, NULL) && !r.status;
+    const bool is_own = is_listed ? text_starts(r.output, "H ") && !strstr(r.output, "\nC ") : is_in_checkout(path);
+    native_result_fini(&r);
+    return is_own;
 }
 
 static bool home_find(const char *path, char home[PATH_MAX], struct drd_error *e)

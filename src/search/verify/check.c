@@ -6,10 +6,12 @@
 #include <sys/param.h>
 
 #include "diagnose/weak_check.h"
+#include "explore/lost_check.h"
 #include "explore/search.h"
 #include "runner/typed.h"
 #include "util/text.h"
 #include "verify/baseline.h"
+#include "verify/roster.h"
 #include "watch/option.h"
 
 #define SURVIVAL_MOST UINT64_C(5000000000) /* ns: the longest delay that is tried, unless the case's own is near it */
@@ -175,6 +177,10 @@ static bool search_afresh(struct check *k, struct drd_error *e)
     k->stage = STAGE_SEARCH;
     const bool is_good = search_open(&s, &o, e) && search_run(&s, e);
     k->result->searched = (unsigned)(s.done - run_outcome_count(s.count, RUN_UNCHECKED));
+    if (is_good && s.has_error) {
+        k->reruns.spoiled++;
+        text_copy(s.note, k->reruns.why_spoiled, sizeof k->reruns.why_spoiled);
+    }
     search_close(&s);
     k->search = NULL;
     return is_good && (!*k->options->stop || error_set(e, DRD_EXIT_CANNOT, "interrupted"));
@@ -300,6 +306,11 @@ void check_settle(struct check *k)
     if (k->is_settled)
         return;
     k->is_settled = true;
+    if (k->reruns.spoiled && !r->doubt && !check_has_failed(k)) {
+        r->doubt = DOUBT_UNCHECKED;
+        r->unchecked = MAX(r->unchecked, k->reruns.spoiled);
+        text_copy(k->reruns.why_spoiled, r->why_unchecked, sizeof r->why_unchecked);
+    }
     if (check_has_failed(k))
         r->verdict = VERIFY_FAILS;
     else
@@ -347,6 +358,8 @@ static bool stages_run(struct check *k, struct drd_error *e)
         return false;
     if (!check_has_failed(k) && !remains_find(k, e)) /* It may find the old failure. */
         return false;
+    if (!lost_check_is_absent(e))
+        return false;
 
     check_settle(k);
     k->result->own = own_verdict(k);
@@ -361,9 +374,22 @@ static bool target_build(struct check *k, struct drd_error *e)
     typed_restore(&unmasked.command, r->subject.command.word);
     if (r->baseline && runner_compiles(unmasked.command.word))
         baseline_keep(r->baseline);
-    const bool is_built = target_open(&k->target, &unmasked, k->options->stop, e);
+    const bool is_built = target_open(&k->target, &unmasked, r->is_foreign, k->options->stop, e);
     words_fini(&unmasked.command);
     return is_built && (!r->baseline || baseline_restore(r->baseline, r, e));
+}
+
+/* Of two variables with one name, the later counts. The job's PATH may lead to programs in the project. */
+static void variables_complete(const struct check *k, struct words *variables)
+{
+    const struct runner_test *test = k->target.test;
+    words_add_all(variables, k->result->variables.word);
+    for (size_t i = 0; k->result->is_foreign && i < test->environment.count; i++) {
+        const char *variable = test->environment.word[i];
+        words_insert(variables, text_starts(variable, "PATH=") ? 0 : variables->count, variable);
+    }
+    if (*k->subject.test && !test->runner)
+        roster_variables_add(variables);
 }
 
 bool verify_check(struct verify_result *r, const struct verify_options *o, struct drd_error *e)
@@ -382,6 +408,7 @@ bool verify_check(struct verify_result *r, const struct verify_options *o, struc
             baseline_needs_list(r->baseline, &variables, &names);
         /* A variable can choose code, as a command does. */
         const bool has_foreign_variables = variables.count && origin->is_foreign;
+        variables_complete(&k, &variables);
         k.reruns = (struct reruns){.subject = &k.subject,
                                    .origin = origin,
                                    .test = k.target.test,
@@ -412,6 +439,7 @@ void verify_result_fini(struct verify_result *r)
     free(r->name);
     free(r->move);
     words_fini(&r->environment);
+    words_fini(&r->variables);
     case_fini(&r->subject);
     *r = (struct verify_result){0};
 }

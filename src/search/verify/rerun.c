@@ -6,6 +6,7 @@
 #include "account/holds.h"
 #include "diagnose/delay_search.h"
 #include "explore/again.h"
+#include "explore/lost_check.h"
 #include "explore/recurrence.h"
 #include "explore/search_plan.h"
 #include "runner/ending.h"
@@ -15,7 +16,9 @@
 #include "util/text.h"
 #include "util/units.h"
 #include "verdict/conclusion.h"
+#include "verify/baseline.h"
 #include "verify/inputs.h"
+#include "verify/roster.h"
 
 #define HOPELESS 3 /* runs that cannot be judged, before any that can */
 
@@ -212,7 +215,13 @@ static const char *why_left_out(const struct reruns *r, const struct explore_out
         return "the test was skipped or not found";
     if (r->origin && output_may_skip(path, r->origin->path, r->subject->test))
         return "more tests were skipped than in the failed run; give a command that selects only the failed test";
-    return NULL;
+    if (*r->subject->select && r->test->runner) /* The runner has listed the test, and the command runs no other. */
+        return NULL;
+
+    const char *test = r->subject->test;
+    const char *name = strrchr(test, ':') ? strrchr(test, ':') + 1 : test;
+    const char *earlier = r->origin && r->origin->result.red ? r->origin->path : NULL;
+    return roster_why_absent(path, test, earlier, command_names(r->test->command.word, name));
 }
 
 /* A checkout that is not built, or a machine that lacks a tool, says nothing about the change. */
@@ -253,6 +262,13 @@ static bool repeats_timeout(const struct reruns *r, const struct triage_result *
     return are_hangs && !now->is_deadlock && recurrence_is_at_same_place(old, now);
 }
 
+/* A source of facts may be incomplete only because the plan has ended the run. */
+static bool is_spoiled(const struct explore_outcome *o, bool is_shortened)
+{
+    const bool is_cut_off = !o->done || o->stopped || o->result.completion == COMPLETION_CUT_OFF;
+    return is_cut_off || (o->result.has_error && !is_shortened);
+}
+
 static bool outcome_count(struct reruns *r, const struct variant *v, const struct explore_outcome *o, const char *path,
                           struct tally *t, struct drd_error *e)
 {
@@ -261,7 +277,13 @@ static bool outcome_count(struct reruns *r, const struct variant *v, const struc
         t->unplaced++;
         return true;
     }
+    const struct plan_step *end = r->ignores_end ? NULL : plan_find(&r->subject->plan, PLAN_END);
+    const bool is_shortened = end && o->elapsed >= end->at;
     const char *why = why_unchecked(r, o, path);
+    if (why && is_spoiled(o, is_shortened)) {
+        r->spoiled++;
+        text_copy(why, r->why_spoiled, sizeof r->why_spoiled);
+    }
     if (why) {
         t->unjudged++;
         text_copy(why, t->why, sizeof t->why);
@@ -282,9 +304,6 @@ static bool outcome_count(struct reruns *r, const struct variant *v, const struc
         t->unknown++;
     else
         t->blind += !rerun_could_show(r->subject, &o->result);
-
-    const struct plan_step *end = r->ignores_end ? NULL : plan_find(&r->subject->plan, PLAN_END);
-    const bool is_shortened = end && o->elapsed >= end->at;
     return !r->see || r->see(r->context, &(struct rerun){v, o, f, path, is_shortened}, e);
 }
 
@@ -315,7 +334,7 @@ static enum again_next variant_ended(void *context, size_t job, const struct exp
     if (*b->reruns->options->stop) /* Ctrl-C reaches the runs too. */
         return AGAIN_ENOUGH;
     b->ended++;
-    const bool is_good = outcome_count(b->reruns, &b->variant[job], o, path, b->tally, e);
+    const bool is_good = lost_check_is_absent(e) && outcome_count(b->reruns, &b->variant[job], o, path, b->tally, e);
     if (b->reruns->count)
         b->reruns->count(b->reruns->context, b->tally);
     if (!is_good)

@@ -43,6 +43,8 @@ struct reruns {
 
     unsigned made; /* runs so far */
     bool has_judged;
+    unsigned spoiled;      /* unchecked runs that were cut off or damaged. No number of passes outweighs them. */
+    char why_spoiled[400]; /* the last of them */
     struct explore_pool *pool;
     struct explore_setting pooled; /* the setting with its shortcuts */
 };

@@ -6,7 +6,10 @@
 #include "diff/noise.h"
 #include "jvm/option.h"
 #include "util/alloc.h"
+#include "util/secret.h"
 #include "util/text.h"
+
+#define COMMAND_SHOWN 260 /* bytes that an error has room for */
 
 static void variable_set(const char *variable)
 {
@@ -36,12 +39,30 @@ static void environment_enter(struct target *t)
     }
 }
 
+/* Takes the reason from `e`. */
+static bool command_require(const struct verify_case *c, struct drd_error *e)
+{
+    const struct drd_error reason = *e;
+    char *command = words_shell(c->command.word);
+    secret_hide(command, strlen(command));
+    error_set(e, DRD_EXIT_CANNOT,
+              "the command comes from elsewhere, and does not build in the sandbox (%.130s); if you trust it, give it "
+              "after --: %.*s%s",
+              reason.message, COMMAND_SHOWN, command, strlen(command) > COMMAND_SHOWN ? " ..." : "");
+    free(command);
+    return false;
+}
+
 /* Visits count from the start of the program, so the same tests must run as in the failing run. */
-bool target_open(struct target *t, const struct verify_case *c, const volatile int *stop, struct drd_error *e)
+bool target_open(struct target *t, const struct verify_case *c, bool is_foreign, const volatile int *stop,
+                 struct drd_error *e)
 {
     struct failed_tests wanted = {0};
-    struct runner_request request = {
-        .command = c->command.word, .directory = *c->directory ? c->directory : NULL, .is_whole = true, .stop = stop};
+    struct runner_request request = {.command = c->command.word,
+                                     .directory = *c->directory ? c->directory : NULL,
+                                     .is_whole = true,
+                                     .stop = stop,
+                                     .is_foreign = is_foreign};
     *t = (struct target){0};
     if (*c->select) {
         failed_add(&wanted, c->suite, c->select);
@@ -50,6 +71,8 @@ bool target_open(struct target *t, const struct verify_case *c, const volatile i
     }
     const bool is_built = runner_build(&request, &t->tests, e);
     failed_fini(&wanted);
+    if (!is_built && is_foreign && e->exit_code == DRD_EXIT_CANNOT && !*stop)
+        return command_require(c, e);
     if (!is_built && e->exit_code == DRD_EXIT_NOTHING && request.failed)
         return error_set(e, DRD_EXIT_CANNOT, "the command does not select %s; check its patterns and packages",
                          c->select);
@@ -66,7 +89,8 @@ bool target_open(struct target *t, const struct verify_case *c, const volatile i
                          t->tests.test->skipped);
 
     t->test = t->tests.test;
-    environment_enter(t);
+    if (!is_foreign)
+        environment_enter(t);
     return true;
 }
 

@@ -12,8 +12,10 @@ struct target {
     bool has_agent;
 };
 
-/* Until target_close, this process has the test's environment variables. Call that function in any case. */
-bool target_open(struct target *t, const struct verify_case *c, const volatile int *stop, struct drd_error *e);
+/* Until target_close, this process has the test's environment variables. Call that function in any case. With
+ * `is_foreign`, the build is confined, and this process keeps its environment: a variable can choose code. */
+bool target_open(struct target *t, const struct verify_case *c, bool is_foreign, const volatile int *stop,
+                 struct drd_error *e);
 /* A sleep at a Java line needs the agent. Does nothing if the case has none, or the target has the agent. */
 bool target_lines_enable(struct target *t, const struct verify_case *c, struct drd_error *e);
 void target_close(struct target *t);

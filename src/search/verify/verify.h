@@ -78,9 +78,10 @@ struct verify_remains {
 struct verify_result {
     char *name;                    /* of the run or file, as it was given */
     struct verify_case subject;    /* its lines are those of the new build, unless one is gone */
-    bool is_foreign;               /* a run from elsewhere chose the command */
+    bool is_foreign;               /* A run or a case from elsewhere chose the command. */
     bool has_moved;                /* The subject's directory stands for that of the run. */
     struct words environment;      /* NAME=value of the failed run; verify_check leaves the names that have changed */
+    struct words variables;        /* NAME=value, for the new build alone */
     struct baseline *baseline;     /* NULL for a saved case, which has no site and no anchor for it */
     struct verify_site site;       /* of the failure, in the old build */
     struct anchor site_anchor;     /* no place: the line has none */

@@ -13,7 +13,11 @@
 #include "cli/output.h"
 #include "cli/service_command.h"
 #include "explore/explore.h"
+#include "explore/lost_check.h"
+#include "jvm/option.h"
+#include "replay/confine.h"
 #include "runner/typed.h"
+#include "store/origin.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/processors.h"
@@ -197,8 +201,9 @@ static bool may_replace(const char *path, const struct verify_case *c, struct dr
            error_set(e, DRD_EXIT_FATAL, "%s exists and is not a case of this failure; choose another name", path);
 }
 
-static bool case_save(const struct verify_case *c, struct drd_error *e)
+static bool case_save(const struct verify_result *r, struct drd_error *e)
 {
+    const struct verify_case *c = &r->subject;
     struct output file;
     char *path = save_path(c);
     bool is_saved = may_replace(path, c, e);
@@ -206,10 +211,13 @@ static bool case_save(const struct verify_case *c, struct drd_error *e)
         is_saved = output_open(&file, path, 0666, e) && case_print_for(c, path, file.out, e);
         is_saved = output_close(&file, is_saved, e) && is_saved;
     }
+    if (is_saved && !r->is_foreign)
+        origin_text_note(path);
     if (is_saved) {
         fputs("drd: saved ", stderr);
         text_plain(path, stderr);
-        fputc('\n', stderr);
+        fputs(r->is_foreign ? "; its command comes from elsewhere, so read it before you add it to git\n" : "\n",
+              stderr);
     }
     free(path);
     return is_saved;
@@ -225,6 +233,9 @@ static bool subject_read(struct session *s, struct verify_result *r)
         return refs_resolve(r->name, path, &r->error) && verify_baseline(r, path, &s->options, &r->error);
     if (!case_load(c, r->name, &r->error))
         return false;
+    r->is_foreign = !s->command && !case_is_own(r->name);
+    if (r->is_foreign)
+        confine_warn_if_lacking();
     if (!s->command)
         typed_check_secrets(c->command.word, cmd_warn_text);
 
@@ -236,19 +247,43 @@ static bool subject_read(struct session *s, struct verify_result *r)
     return true;
 }
 
+static void environment_restore(const struct words *before)
+{
+    clearenv();
+    for (size_t i = 0; i < before->count; i++) {
+        char *value = before->word[i];
+        char *name = xstrndup(value, strcspn(value, "="));
+        setenv(name, value[strlen(name)] ? value + strlen(name) + 1 : "", 0);
+        free(name);
+    }
+}
+
+/* A foreign command chooses its Procfile, and so the .env beside it. Those variables must not choose code for DRD. The
+ * options of a JVM stay, because DRD adds its agents to them. */
+static void variables_withdraw(struct verify_result *r, const struct words *before)
+{
+    struct words kept = {0};
+    for (char **variable = environ; variable && *variable; variable++) {
+        if (text_starts(*variable, JVM_VARIABLE "="))
+            words_add(&kept, *variable);
+        else if (!words_have(before->word, *variable))
+            words_add(&r->variables, *variable);
+    }
+    words_add_all(&kept, before->word);
+    environment_restore(&kept);
+    words_fini(&kept);
+}
+
 /* A service's variables must not reach the next case. */
 static bool new_build_check(struct session *s, struct verify_result *r)
 {
     struct words before = {0};
     words_add_all(&before, environ);
-    const bool is_good = service_command_renew(&r->subject.command, r->subject.directory, &r->error) &&
-                         verify_check(r, &s->options, &r->error);
-    clearenv();
-    for (size_t i = 0; i < before.count; i++) {
-        char *value = before.word[i];
-        const char *name = strsep(&value, "=");
-        setenv(name, value ? value : "", 0);
-    }
+    bool is_good = service_command_renew(&r->subject.command, r->subject.directory, r->is_foreign, &r->error);
+    if (r->is_foreign)
+        variables_withdraw(r, &before);
+    is_good = is_good && verify_check(r, &s->options, &r->error);
+    environment_restore(&before);
     words_fini(&before);
     return is_good;
 }
@@ -266,15 +301,18 @@ static bool repeats_command(const struct verify_result *r, char *const *command)
 
 static bool result_make(struct session *s, struct verify_result *r)
 {
+    lost_check_watch();
     if (!subject_read(s, r))
         return false;
     if (s->command && !repeats_command(r, s->command)) {
         words_fini(&r->subject.command);
         words_add_all(&r->subject.command, s->command);
         *r->subject.directory = 0;
-        r->is_foreign = false;
     }
-    return new_build_check(s, r);
+    if (s->command)
+        r->is_foreign = false;
+    const bool is_checked = new_build_check(s, r);
+    return lost_check_is_absent(&r->error) && is_checked;
 }
 
 /* One of many cases that cannot be run is a result. */
@@ -353,7 +391,7 @@ static bool session_run(struct session *s, struct drd_error *e)
         verify_json(s->result, s->results, stdout);
     else if (s->is_many)
         verify_print_sum(s->result, s->results, stdout);
-    return (!junit || junit_write(s, e)) && (!save || case_save(&s->result->subject, e));
+    return (!junit || junit_write(s, e)) && (!save || case_save(s->result, e));
 }
 
 static int run_verify(struct cmd_context *c)
@@ -386,6 +424,6 @@ const struct drd_command cmd_verify = {
             "of the test. Such a failure is reported, and does not change the exit status.\n"
             "\n"
             "Exit status: 0 cured, 1 the test still fails, 2 unknown, 5 RUN did not fail or\n"
-            "DIR has no cases, 125 a case cannot be built or simulated.\n",
+            "DIR has no cases, 125 a case cannot be built, simulated or checked.\n",
     .run = run_verify,
 };

@@ -205,10 +205,11 @@ static void processors_export(const struct words *command)
 }
 
 /* This tries the command, so the environment must be complete. A start script has no lines. */
-static bool hosts_export(const struct words *command, const char *directory, size_t lines, struct drd_error *e)
+static bool hosts_export(const struct words *command, const char *directory, size_t lines, bool is_foreign,
+                         struct drd_error *e)
 {
     const bool has_choice = lines && typed_service_version(command->word) >= SIMULATOR_ENDINGS;
-    return !has_choice || service_hosts_export(command->word, directory, lines, e);
+    return !has_choice || service_hosts_export(command->word, directory, lines, is_foreign, e);
 }
 
 bool service_command_prepare(struct cmd_context *c, const char *model, bool is_simulated)
@@ -250,10 +251,10 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
     c->argv = s->words.word;
     c->argc = (int)s->words.count;
     secrets_note(c->argv);
-    return !is_simulated || hosts_export(&s->words, "", lines, e);
+    return !is_simulated || hosts_export(&s->words, "", lines, false, e);
 }
 
-bool service_command_renew(struct words *command, const char *directory, struct drd_error *e)
+bool service_command_renew(struct words *command, const char *directory, bool is_foreign, struct drd_error *e)
 {
     char workload[PATH_MAX];
     if (!typed_is_service(command->word))
@@ -271,7 +272,7 @@ bool service_command_renew(struct words *command, const char *directory, struct 
         words_have(command->word, TYPED_SERVICE_SCRIPT) || environment_export(procfile, true, &lines, e);
     runtimes_export(true);
     free(procfile);
-    return is_good && hosts_export(command, directory, lines, e);
+    return is_good && hosts_export(command, directory, lines, is_foreign, e);
 }
 
 void service_command_aim(struct search_options *o)

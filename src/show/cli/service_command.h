@@ -34,8 +34,8 @@ void service_command_fit(const struct plan *plan);
 bool service_command_prepare(struct cmd_context *c, const char *model, bool is_simulated);
 struct store;
 /* If the words were prepared for a service, perhaps by another installation, this makes them fit to run from
- * `directory`, and gives this process the service's environment. */
-bool service_command_renew(struct words *command, const char *directory, struct drd_error *e);
+ * `directory`, and gives this process the service's environment. Foreign words are tried only in a sandbox. */
+bool service_command_renew(struct words *command, const char *directory, bool is_foreign, struct drd_error *e);
 struct search_options;
 void service_command_aim(struct search_options *o); /* makes it the search of the prepared service */
 

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "explore/search_plan.h"
+#include "replay/confine.h"
 #include "simulate/host_trial.h"
 #include "simulate/hosts.h"
 #include "simulate/interfaces.h"
@@ -23,6 +24,8 @@ enum layout { SEPARATE, SHARED, LAYOUTS }; /* Each is the place of its worker. *
 struct start {
     char *const *command;
     const char *directory;
+    bool is_foreign;
+    char scratch[PATH_MAX];
 };
 
 static void shared_export(void)
@@ -42,20 +45,18 @@ static void start_simulate(void *context, int layout, void *trial)
         shared_export();
 
     struct drd_error e = {0};
-    char scratch[PATH_MAX];
-    char prefix[PATH_MAX];
-    snprintf(prefix, sizeof prefix, "%s/drd-hosts", temporary_directory());
-    if ((*start->directory && chdir(start->directory)) || !temporary_tree_create(prefix, scratch, &e))
+    if (*start->directory && chdir(start->directory))
+        return;
+    if (start->is_foreign && !confine_command(start->scratch, start->scratch))
         return;
 
     struct plan plan = {0};
     char *steps = search_plan_text(&(struct search_plan){.polls_briefly = true, .has_workload = true}, TRIAL_SEED);
-    char *run = xasprintf("%s/start.drd", scratch);
+    char *run = xasprintf("%s/start.drd", start->scratch);
     struct recorder_options recorder = {.output = run, .command = start->command};
     const struct simulate_options simulator = {.seed = TRIAL_SEED, .plan = &plan, .host_trial = trial};
     if (plan_read(&plan, steps, &e))
         simulate_run(&recorder, &simulator, &(struct recorder_result){0}, &e);
-    temporary_tree_remove(scratch);
     plan_fini(&plan);
     free(run);
     free(steps);
@@ -64,11 +65,16 @@ static void start_simulate(void *context, int layout, void *trial)
 static const struct host_trial *layout_try(struct workers *w, enum layout layout, struct start *start,
                                            struct drd_error *e)
 {
-    if (!workers_start(w, layout, TRIAL_SECONDS, start_simulate, start, e))
+    char prefix[PATH_MAX];
+    snprintf(prefix, sizeof prefix, "%s/drd-hosts", temporary_directory());
+    if (!temporary_tree_create(prefix, start->scratch, e))
         return NULL;
+
+    const bool has_started = workers_start(w, layout, TRIAL_SECONDS, start_simulate, start, e);
     while (workers_running(w))
         workers_wait(w, LOOK_MS, &(struct worker_end){0});
-    return workers_result(w, layout);
+    temporary_tree_remove(start->scratch);
+    return has_started ? workers_result(w, layout) : NULL;
 }
 
 static bool layout_choose(struct workers *w, struct start *start, struct drd_error *e)
@@ -85,7 +91,8 @@ static bool layout_choose(struct workers *w, struct start *start, struct drd_err
     return shared != NULL;
 }
 
-bool service_hosts_export(char *const *command, const char *directory, size_t lines, struct drd_error *e)
+bool service_hosts_export(char *const *command, const char *directory, size_t lines, bool is_foreign,
+                          struct drd_error *e)
 {
     const char *given = getenv(HOSTS_VARIABLE);
     if (given && *given) {
@@ -99,7 +106,7 @@ bool service_hosts_export(char *const *command, const char *directory, size_t li
         return true;
 
     struct workers *w = workers_create(LAYOUTS, sizeof(struct host_trial), e);
-    const bool is_chosen = w && layout_choose(w, &(struct start){command, directory}, e);
+    const bool is_chosen = w && layout_choose(w, &(struct start){command, directory, is_foreign, ""}, e);
     workers_destroy(w);
     return is_chosen;
 }
