@@ -46,7 +46,7 @@ prints 0 '^digraph' export --format dot T07.drd
 # Figure 8 of the Raft paper: without the acknowledgement that the leader counted, no property is violated.
 expect 1 "$drd" simulate --seed 1 -o figure8.drd -- sh "$here/../cluster/raftkv/T07a.sh" "$1"
 expect 1 "$drd" explain --json figure8.drd
-prints 0 '^CHANGED  *0 of 1 failed' whatif --drop "$(jq -r .cause.event out)" figure8.drd
+prints 1 '^CHANGED .* 0 violated Raft' whatif --drop "$(jq -r .cause.event out)" figure8.drd
 
 prints 0 '^drd: recorded' record -- true
 prints 0 ' true *$' ls

@@ -66,9 +66,9 @@ grep -q '^ *PROOF *proved: the RequestVote of n2 to n3' out || wrong "no proof i
 # drd whatif makes the same runs.
 read -r option <option
 # shellcheck disable=SC2086
-expect 0 "$drd" whatif votes.drd $option --seeds 2
+expect 1 "$drd" whatif votes.drd $option --seeds 2 # The script waits for the second leader in vain.
 grep -q '^UNCHANGED  2 of 2 failed, 2 with the same' out || wrong "whatif: unchanged"
-grep -q '^CHANGED    0 of 2 failed' out || wrong "whatif: changed"
+grep -q '^CHANGED    2 of 2 failed, .* 0 violated Raft' out || wrong "whatif: changed"
 
 # A rule that was broken without harm can be proved too. The command that the run came from may be gone.
 expect 0 "$drd" simulate --seed 1 -o rule.drd -- sh "$scenes/T06c.sh" "$build"

@@ -21,7 +21,8 @@ cause=$(python3 -c 'import json; print(json.load(open("out"))["cause"]["event"])
 ack=$("$drd" log base.drd --no-pager --node n3 --kind write --to "$cause" | awk '/ 64 bytes/ { event = $1 } END { print event }')
 [ -n "$ack" ] || wrong "no acknowledgement of n3 before $cause"
 
-expect 0 "$drd" whatif --json --drop "$ack" base.drd
+# The script waits for that commit, and so fails without the violation too.
+expect 1 "$drd" whatif --json --drop "$ack" base.drd
 cp out dropped.json
 python3 - "$here/../../docs/schemas/whatif.schema.json" <<'END' || wrong "drop: $(cat dropped.json)"
 import json, sys
@@ -36,8 +37,8 @@ assert answer["changed"]["violated"] == 0 and answer["changed"]["not_changed"] =
 END
 
 # explain names the event at which the acknowledgement arrives: that is the same message
-expect 0 "$drd" whatif --drop "$cause" base.drd
-grep -q '^CHANGED    0 of 1 failed' out || wrong "dropped where it arrives"
+expect 1 "$drd" whatif --drop "$cause" base.drd
+grep -q '^CHANGED    1 of 1 failed, 0 with the same fingerprint, 0 violated Raft' out || wrong "dropped where it arrives"
 
 expect 1 "$drd" whatif --delay "$ack=200ms" --seeds 2 -o . base.drd
 grep -q '^UNCHANGED  2 of 2 failed, 2 with the same fingerprint' out || wrong "late: unchanged"
@@ -64,7 +65,8 @@ late=$("$drd" log changed-0.drd --no-pager --node n1 --kind mark | awk '/mark co
 [ "$late" -gt "${answer#*@}" ] || wrong "before: n1 commits at $late, not after $answer"
 # ... until everything is over, that is: nothing is violated. What another process does waits as well
 over=rm#1@3 # what the script does last is to remove its directory
-expect 0 "$drd" whatif --before "$over" "$cause" --json base.drd
+expect 1 "$drd" whatif --before "$over" "$cause" --json base.drd
+jq -e '.changed.violated == 0' out >/dev/null || wrong "before the end: $(cat out)"
 grep -q '"changes": *\["'"$over before $cause"'"\]' out || wrong "before: $(cat out)"
 saved=$("$drd" log --all base.drd --no-pager --node n3 --to "$ack" | awk '/ fdatasync / { event = $1 } END { print event }')
 expect 1 "$drd" whatif --before "$over" "$saved" base.drd

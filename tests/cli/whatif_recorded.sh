@@ -50,7 +50,7 @@ expect 0 timeout -k 5 60 "$build/tests/tools/same" --nodes one.drd two.drd
 
 # what n1 did at the cause was to read n3's acknowledgement: n3's last send before then. Without it nothing is violated.
 ack=$("$drd" log --all base.drd --no-pager --to "$cause" | awk '/^n3@.* write .* 64 bytes/ { event = $1 } END { print event }')
-expect 0 "$drd" whatif --json --drop "$ack" --seeds 2 -o . base.drd
+expect 1 "$drd" whatif --json --drop "$ack" --seeds 2 -o . base.drd # The script waits for that commit in vain.
 cp out dropped.json
 python3 - "$here/../../docs/schemas/whatif.schema.json" "$ack" <<'END' || wrong "drop: $(cat dropped.json)"
 import json, sys

@@ -120,9 +120,9 @@ int explore_pool_wait(struct explore_pool *p, int ms)
     int place = workers_wait(p->workers, ms, &end);
     if (place < 0)
         return -1;
+    lost_check_see(p->path[place], &end);
     struct explore_outcome *o = workers_result(p->workers, place);
     o->stopped = end.is_stopped;
-    lost_check_see(p->path[place], &end);
     if (!o->done && !*o->why)
         snprintf(o->why, sizeof o->why, "drd crashed while checking the run: please report this bug");
     if (!o->done && !o->status)

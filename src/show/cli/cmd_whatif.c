@@ -378,11 +378,14 @@ static bool run_all(struct whatif *w, const char *fingerprint, struct tally tall
 
 /* ---- telling ---- */
 
-static void tally_print(const char *name, const struct tally *t)
+/* A script may fail because of the change, although the violation is gone. */
+static void tally_print(const char *name, const struct tally *t, bool has_violation)
 {
     printf("%-10s %u of %u failed", name, t->failed, t->runs);
     if (t->failed)
         printf(", %u with the same fingerprint", t->same);
+    if (t->failed && has_violation)
+        printf(", %u violated Raft", t->violated);
     if (*t->title && (t->failed || !t->broken)) {
         fputs("; ", stdout);
         text_plain(t->title, stdout);
@@ -440,9 +443,10 @@ static void print_text(const struct whatif *w, const struct tally tally[2])
     else
         printf("NEW FROM   %.6f s of simulated time%s\n", (double)w->from / 1e9,
                seeds > 0 ? ", with fresh seeds" : "; all earlier events are identical");
-    tally_print("UNCHANGED ", &tally[0]);
+    const bool has_violation = tally[0].violated || tally[1].violated;
+    tally_print("UNCHANGED ", &tally[0], has_violation);
     if (has_change(w))
-        tally_print("CHANGED   ", &tally[1]);
+        tally_print("CHANGED   ", &tally[1], has_violation);
 }
 
 /* If there is a change, the runs without it are the control, and are expected to fail. */
