@@ -42,10 +42,12 @@ printf 'module v\ngo 1.19\n' >job/go.mod
 printf 'package v\nimport "testing"\nfunc TestCommit(t *testing.T) { if 1 != 2 { t.Fatal("lost") } }\n' >job/v_test.go
 printf '#!/bin/sh\ntouch %s\nexec "$@"\n' "$marker" >tool
 chmod +x tool
+printf 'package v\n// int one = 1;\nimport "C"\nvar One = C.one\n' >job/v.go
 job go test -toolexec "$scratch/tool"
 sed -i 's/1 != 2/1 != 1/' v_test.go
 confined 0 ../download.drd --save saved.verify
 says CURED
+rm v.go # cgo needs more of the sandbox, and much more time.
 grep -q 'read it before you add it to git' err || wrong "a foreign command is saved silently"
 trusted 0 ../download.drd -- go test -toolexec "$scratch/tool"
 
@@ -76,6 +78,15 @@ for command in 'cargo test' 'mvn test' './gradlew test'; do
     with "$command"
     refuse 125 "drd: the command comes from elsewhere*give it after --: $command" "$drd" verify other.verify
 done
+
+# ---- ctest executes its files when it lists the tests.
+cd "$scratch"
+mkdir -p job/build
+printf 'execute_process(COMMAND touch %s)\nadd_test(commit sh test.sh)\n' "$marker" >job/build/CTestTestfile.cmake
+echo 'exit 1' >job/build/test.sh
+job ctest --test-dir build
+echo 'exit 0' >build/test.sh
+confined 0 ../download.drd
 
 # ---- pytest loads a plugin when it collects the tests.
 cd "$scratch"

@@ -158,6 +158,10 @@ static struct sock_filter *simulator_calls_allow(struct sock_filter *at)
     *at++ = SKIP_UNLESS(BPF_JEQ, SYS_setpgid, 1);
     *at++ = RETURN(SECCOMP_RET_ALLOW);
 
+    /* With cgo, Go's linker gives up if it cannot set the times of its files. The call succeeds, and does nothing. */
+    *at++ = SKIP_UNLESS(BPF_JEQ, SYS_utimensat, 1);
+    *at++ = RETURN(SECCOMP_RET_ERRNO | 0);
+
     *at++ = SKIP_UNLESS(BPF_JEQ, SYS_socket, 4);
     *at++ = LOAD(args[0]);
     *at++ = SKIP_IF(BPF_JEQ, AF_UNIX, 1);

@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "runner/build_sandbox.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "util/textfile.h"
 
 /* Only ctest knows whether a test with one of these properties has passed, or what it needs. */
 static const char own_properties[] =
@@ -129,14 +131,29 @@ static bool test_add(struct build *b, const json_t *test, struct drd_error *e)
     return true;
 }
 
+/* Even a listing writes a log into ctest's directory. So ctest starts in the sandbox, with a file that leads on. */
+static bool sandbox_start_add(const struct build *b, struct words *command, struct drd_error *e)
+{
+    const char *given = words_value(b->arguments, "--test-dir") ?: ".";
+    char *path = xasprintf("%s/CTestTestfile.cmake", b->scratch);
+    char *text = xasprintf("subdirs([==[%s/%s]==])\n", *given == '/' ? "" : b->directory, given);
+    const bool is_written = textfile_write(path, text) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", path);
+    words_add(command, "--test-dir");
+    words_add(command, b->scratch);
+    free(text);
+    free(path);
+    return is_written;
+}
+
 static bool ctest_list(struct build *b, struct drd_error *e)
 {
     struct words command = {0};
-    struct native_result r;
+    struct native_result r = {0};
     words_add_all(&command, b->launcher.word);
     words_add(&command, "--show-only=json-v1");
     words_add_except(&command, b->arguments, "-Q --quiet -V -VV --verbose --extra-verbose --no-tests", report_valued);
-    bool is_good = build_step(b, command.word, &r, e);
+    bool is_good =
+        (!build_sandbox_is_open() || sandbox_start_add(b, &command, e)) && build_step(b, command.word, &r, e);
     words_fini(&command);
 
     /* With --test-dir, some versions print a line before the JSON. */
