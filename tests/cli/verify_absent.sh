@@ -30,16 +30,16 @@ tests 'test_commit()' pass
 cured
 
 # ---- unittest, which only counts them
-tests() {
+methods() {
     printf 'import unittest\nclass Log(unittest.TestCase):\n' >test_v.py
     printf '    def %s(self): %s\n' "$@" >>test_v.py
 }
-echo '/usr/bin/python3 -m unittest "$@"' >test.sh
-tests test_other pass test_commit 'assert 1 == 2'
+echo '/usr/bin/python3 -m unittest "$@" >log 2>&1 || { cat log; exit 1; }' >test.sh
+methods test_other pass test_commit 'assert 1 == 2'
 fails
-tests test_other pass
+methods test_other pass
 absent 'fewer tests ran'
-tests test_other pass test_commit pass
+methods test_other pass test_commit pass
 cured
 cured -- sh test.sh -k test_commit
 

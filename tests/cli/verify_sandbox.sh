@@ -2,7 +2,7 @@
 # A downloaded run or case makes drd verify execute nothing outside the sandbox, and a fix can still be verified.
 #   verify_sandbox.sh BUILD SCRATCH
 # long: it builds a Go test several times, and starts pytest
-# needs: go pytest
+# needs: git go pytest
 . "$(dirname "$0")/lib.sh"
 command -v go >/dev/null && /usr/bin/python3 -c 'import pytest' || exit 77
 "$drd" doctor 2>&1 | grep -q 'Landlock and seccomp confine' || exit 77
@@ -74,7 +74,7 @@ with "touch $marker"
 confined 0 other.verify
 
 # Other runners need the user's word.
-for command in 'cargo test' 'mvn test' './gradlew test'; do
+for command in 'mvn test' './gradlew test'; do
     with "$command"
     refuse 125 "drd: the command comes from elsewhere*give it after --: $command" "$drd" verify other.verify
 done

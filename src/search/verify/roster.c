@@ -19,8 +19,12 @@ static const struct {
     const char *pattern;
     int sign;
 } totals[] = {
-    {"%A{%N} passed%A in %D~s%A", 1}, /* pytest and cargo */
-    {"%A{%N} failed%A in %D~s%A", 1},
+    {"{%N} passed%A in %D~s%A", 1}, /* pytest */
+    {"{%N} failed in %D~s%A", 1},
+    {"{%N} failed, %N %A in %D~s%A", 1},
+    {"%N failed, {%N} passed%A in %D~s%A", 1},
+    {"test result: %W {%N} passed; %A", 1}, /* cargo */
+    {"test result: %W %N passed; {%N} failed; %A", 1},
     {"Ran {%N} %W in %Ds", 1}, /* unittest */
     {"%W (%Askipped={%N}%A)", -1},
     {"[==========] {%N} %A ran.%A", 1}, /* GoogleTest */
@@ -28,8 +32,10 @@ static const struct {
     {"%ATests run: {%N}, %A", 1}, /* Maven and JUnit 4 */
     {"%ATests run: %A, Skipped: {%N}%A", -1},
     {"OK ({%N} test%A)", 1},
-    {"%W pass {%N}", 1}, /* node:test */
-    {"%W fail {%N}", 1},
+    {"# tests {%N}", 1}, /* node:test */
+    {"# skipped {%N}", -1},
+    {"\u2139 tests {%N}", 1},
+    {"\u2139 skipped {%N}", -1},
 };
 
 enum likeness {
@@ -39,11 +45,14 @@ enum likeness {
 };
 
 struct roster {
-    long counted;       /* tests that ran, by the totals */
-    long named;         /* lines of a passed test */
-    enum likeness best; /* of those names to the wanted one */
-    bool is_nested;     /* ctest names programs, and hides the tests in them. */
-    bool has_begun;     /* A runner has reported the beginning of its tests, or a failed test. */
+    long counted;        /* tests that ran, by the totals */
+    long distinct;       /* the same without repeated lines: a script may print its log again after a failure */
+    struct words totals; /* those lines */
+    bool lists_passes;   /* pytest has named a passed test, and so all of them */
+    long named;          /* lines of a passed test */
+    enum likeness best;  /* of those names to the wanted one */
+    bool is_nested;      /* ctest names programs, and hides the tests in them. */
+    bool has_begun;      /* A runner has reported the beginning of its tests, or a failed test. */
 };
 
 void roster_variables_add(struct words *variables)
@@ -86,24 +95,42 @@ static enum likeness likeness_of(const char *name, const char *test)
     return is_alike ? LIKE_FUNCTION : LIKE_NONE;
 }
 
+/* With -rp or with -v. */
+static bool pytest_pass_read(const char *line, struct match *m)
+{
+    const bool has_passed = match_line("PASSED %T", line, m) || match_line("%T PASSED%E", line, m);
+    return has_passed && memmem(m->test.at, m->test.length, "::", 2);
+}
+
 static bool pass_read(const char *line, struct match *m)
 {
-    if (match_line("PASSED %T", line, m)) /* pytest -rp */
-        return true;
     for (const struct grammar_row *row = grammar_tests; row->pattern; row++)
         if (row->in == IN_ANY && row->action & DO_PASS && match_line(row->pattern, line, m) && m->test.at)
             return true;
     return false;
 }
 
-static void line_see(struct roster *r, const char *line, const char *test)
+static void total_see(struct roster *r, const char *line)
 {
     struct match m;
+    long count = 0;
     for (size_t i = 0; i < sizeof totals / sizeof *totals; i++)
-        if (match_line(totals[i].pattern, line, &m))
-            r->counted += totals[i].sign * (long)(uint32_t)strtoul(m.message.at, NULL, 10);
+        if (match_line(totals[i].pattern, line + strspn(line, "= "), &m))
+            count += totals[i].sign * (long)(uint32_t)strtoul(m.message.at, NULL, 10);
     r->is_nested |= match_line(CTEST_TOTAL, line, &m);
-    if (!*test || !pass_read(line, &m))
+    r->counted += count;
+    if (!count || words_have(r->totals.word, line))
+        return;
+    r->distinct += count;
+    words_add(&r->totals, line);
+}
+
+static void name_see(struct roster *r, const char *line, const char *test)
+{
+    struct match m;
+    if (pytest_pass_read(line, &m))
+        r->lists_passes = true;
+    else if (!pass_read(line, &m))
         return;
 
     char *name = xstrndup(m.test.at, m.test.length);
@@ -123,10 +150,13 @@ static struct roster roster_read(const char *run, const char *test)
 
     struct lines_list l = lines_split(output.text, strlen(output.text), false);
     for (size_t i = 0; i < l.count; i++) {
-        line_see(&r, l.line[i], test);
+        total_see(&r, l.line[i]);
+        if (*test)
+            name_see(&r, l.line[i], test);
         results_tally_line(&tally, l.line[i]);
     }
     r.has_begun = tally.shows & (SHOWS_OPENING | SHOWS_FAILED);
+    words_fini(&r.totals);
     lines_list_fini(&l);
     free(output.text);
     return r;
@@ -140,10 +170,10 @@ const char *roster_why_absent(const char *run, const char *test, const char *ear
 
     /* A script may have failed in a runner that DRD cannot read, before it got to one that DRD can. */
     const struct roster then = earlier ? roster_read(earlier, "") : (struct roster){.has_begun = true};
-    const bool has_all_names = now.counted > 0 && now.named >= now.counted && !now.is_nested;
+    const bool has_all_names = (now.counted > 0 || now.lists_passes) && now.named >= now.counted && !now.is_nested;
     if (has_all_names && now.best == LIKE_NONE && (then.counted || then.has_begun))
         return "the failed test did not run: it was deleted, renamed or deselected";
-    if (now.counted < then.counted && !may_narrow)
+    if (now.counted < then.counted && now.distinct < then.distinct && !may_narrow)
         return "fewer tests ran than in the failed run; give a command that names the failed test";
     return NULL;
 }
