@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "explore/lost_check.h"
 #include "guess/series.h"
 #include "trace/slow.h"
 #include "util/alloc.h"
@@ -119,6 +120,7 @@ int explore_pool_wait(struct explore_pool *p, int ms)
     int place = workers_wait(p->workers, ms, &end);
     if (place < 0)
         return -1;
+    lost_check_see(p->path[place], &end);
     struct explore_outcome *o = workers_result(p->workers, place);
     o->stopped = end.is_stopped;
     if (!o->done && !*o->why)
