@@ -130,7 +130,7 @@ class Bench:
             simulated += run([self.drd, *words, "--", *command])[0]
         seconds = {way: test[way]["processor_ns"] / 1e9 for way in ("simulated", "recorded", "overloaded", "native")}
         print(f"{seconds['simulated'] / simulated:6.2f}  timed catch, over its simulations alone: {shlex.join(command)}")
-        print(f"        {len(runs)} runs, {test['unprobed']} unprobed; their simulations take {simulated:.1f} s")
+        print(f"        {len(runs)} runs; their simulations take {simulated:.1f} s")
         print("        " + ", ".join(f"{way} {total:.1f} s" for way, total in seconds.items()))
 
     def chaos(self, command: list[str]) -> None:

@@ -1,5 +1,5 @@
 #!/bin/sh
-# A search guesses its probe file from a short part of a run, and a timed catch probes a sample of the passing runs.
+# A search guesses its probe file from a short part of a run, and a timed catch probes every run.
 #   catch_probes.sh BUILD SCRATCH
 # long: it builds Go tests, and searches them
 # needs: go
@@ -47,14 +47,9 @@ timed() {
 
 timed -- go test -run TestWrites
 holds '.tests[0] | .outcome == "passed" and .unchecked == 0 and .raft.commits and .simulated.processor_ns > 0'
-holds '.tests[0] | .unprobed > 0 and .unprobed <= .simulated.passed + .recorded.passed - 2'
-unprobed=$(jq '.tests[0].unprobed' out)
-tr '\n' ' ' <catch.md >summary
-has "DRD left $unprobed of [0-9]* passing runs unprobed" summary
-has "<system-out>$unprobed of [0-9]* passing runs were left unprobed" catch.xml
 
-# Only probes see this broken rule, so they go on with every run.
+# Only probes see this broken rule, so no run passes without the warning.
 export BUG=cut
 timed -- go test -run 'TestDuplicate$'
-holds '(.warnings | length) == 1 and .tests[0].unprobed == 0'
+holds '(.warnings | length) == 1'
 leave

@@ -37,12 +37,6 @@ struct catch_tally {
     double processor;      /* seconds, likewise */
 };
 
-/* How many of a test's simulated and recorded passes were probed. A test without a Raft has none of either kind. */
-struct catch_probing {
-    uint64_t probed;
-    uint64_t unprobed; /* on purpose */
-};
-
 /* What recordings under overload have shown, besides their tally. DRD checks only those that fail. */
 struct catch_overload {
     unsigned rounds;
@@ -78,7 +72,6 @@ struct catch_trials {
 struct catch_test {
     const struct runner_test *runner;
     struct catch_tally simulated, recorded, overloaded, native;
-    struct catch_probing probing;
     struct catch_overload overload;
     struct catch_natives natives;
     struct catch_trials trials;

@@ -97,7 +97,7 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     json_tally(j, "overloaded", &t->overloaded);
     json_tally(j, "native", &t->native);
     jw_put_uint(j, "unchecked", catch_unchecked(t));
-    jw_put_uint(j, "unprobed", t->probing.unprobed);
+    jw_put_uint(j, "unprobed", 0); /* Scripts may read it. */
     json_native_failures(j, &t->natives);
     json_seen(j, c, index);
     target_json(c, index, j);
@@ -310,19 +310,11 @@ static void junit_finding(const struct catch *c, const struct catch_failure *f, 
 
 static void junit_gaps(const struct catch_test *t, FILE *out)
 {
-    char *text = NULL;
-    size_t size;
-    FILE *lines = xopen_memstream(&text, &size);
-    const bool has_unchecked = catch_unchecked(t) && !t->is_skipped;
-    if (has_unchecked)
-        fprintf(lines, "%" PRIu64 " of %" PRIu64 " runs could not be checked: %s", catch_unchecked(t),
-                catch_unchecked(t) + catch_runs(t), t->note ?: "no reason is known");
-    if (t->probing.unprobed)
-        fprintf(lines, "%s%" PRIu64 " of %" PRIu64 " passing runs were left unprobed, to save time",
-                has_unchecked ? "\n" : "", t->probing.unprobed, catch_passes(t));
-    fclose(lines);
-    if (size)
-        junit_element("system-out", NULL, NULL, text, out);
+    if (!catch_unchecked(t) || t->is_skipped)
+        return;
+    char *text = xasprintf("%" PRIu64 " of %" PRIu64 " runs could not be checked: %s", catch_unchecked(t),
+                           catch_unchecked(t) + catch_runs(t), t->note ?: "no reason is known");
+    junit_element("system-out", NULL, NULL, text, out);
     free(text);
 }
 

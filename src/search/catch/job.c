@@ -135,7 +135,6 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     o.resume = true;
     o.batches_until = c->options.runs ? catch_simulated_most(c, t) : UINT64_MAX; /* A batch may exceed the slice. */
     o.omits_causes = o.keeps_passing = true;
-    o.samples_probes = sampling_is_due(c, t);
     o.setting.patience = job->patience;
     o.stop = &stop;
     sweep_aim(c, job->test, &o);
@@ -155,8 +154,6 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     out->unchecked = MIN(done, s.search.count[TRIAGE_BROKEN] - unchecked_before + hidden_skips);
     out->tally.runs = done - out->unchecked;
     out->tally.passes = (out->is_left_out ? s.passes : passes_of(&s.search)) - passes_before;
-    if (!out->is_left_out)
-        out->probing = (struct catch_probing){s.search.probed, s.search.unprobed};
     out->world = s.search.world - world_before;
     out->new_states = s.search.seen.count - states_before;
     out->lacks_cluster = is_good && out->tally.runs && o.setting.faults && !inside_is_wanted(&s.search) &&

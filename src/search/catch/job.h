@@ -55,7 +55,6 @@ struct job_result {
     bool is_done;
     volatile bool is_idle; /* The job only waits from now on, and needs no slot. */
     struct catch_tally tally;
-    struct catch_probing probing;
     uint64_t unchecked; /* runs */
     bool has_error;     /* as in struct triage_result */
     uint64_t world;
@@ -146,11 +145,6 @@ unsigned ways_lacking_runs(const struct catch *c, const struct catch_test *t, en
 bool way_is_due(const struct catch *c, const struct catch_test *t, enum catch_way way, double cost);
 /* The real machine takes one job at a time. The way with the least use goes next. */
 double way_machine_use(const struct catch *c, const struct catch_test *t, enum catch_way way);
-
-/* ---- sampling.c ---- */
-
-/* Whether only one in SEARCH_PROBED_EVERY of the test's next passing runs is to be probed. */
-bool sampling_is_due(const struct catch *c, const struct catch_test *t);
 
 /* ---- stages.c ---- */
 

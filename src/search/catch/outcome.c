@@ -51,7 +51,7 @@ static enum catch_outcome outcome_without_failure(const struct catch_test *t)
 {
     if (t->is_skipped)
         return CATCH_SKIPPED;
-    if (t->raft_seen.has_unfit_file) /* The runs that were not probed have the same program. */
+    if (t->raft_seen.has_unfit_file)
         return CATCH_NOT_CHECKED;
     if (catch_passes(t) && !is_mostly_unchecked(t))
         return CATCH_PASSED;

@@ -12,13 +12,11 @@
 #include "catch/repetition.h"
 #include "catch/target.h"
 #include "native/isolation.h"
-#include "protocol/probed.h"
 #include "runner/native.h"
 #include "runner/output.h"
 #include "util/map.h"
 #include "util/monotonic.h"
 #include "util/text.h"
-#include "verdict/conclusion.h"
 
 #define HANG_MARGIN 20     /* seconds */
 #define DELAYED_EVERY 4    /* of the recordings for a native failure */
@@ -62,22 +60,6 @@ static struct recorder_options options_of(const struct catch *c, const struct ca
     return o;
 }
 
-/* The first recording is always probed, because the real machine may show what the simulator does not. */
-static void recording_judge(const struct catch *c, const struct catch_test *t, const char *path, struct job_result *out)
-{
-    const bool spares_probes = sampling_is_due(c, t) && t->recordings % SEARCH_PROBED_EVERY != 0;
-    const struct triage_watch watch = {.known = c->options.search.known,
-                                       .checks = spares_probes ? CONCLUSION_PROBED_IF_FAILED : 0};
-    struct store *run = triage_open(path, &out->result);
-    if (!run)
-        return;
-    triage_judge_store(run, &watch, &out->result);
-    const bool is_probed = store_fact(run, PROBED_FACT, NULL, 0);
-    store_close(run);
-    out->probing.probed = is_probed && run_outcome_of(out->result.kind) == RUN_PASSED;
-    out->probing.unprobed = spares_probes && !is_probed && out->result.kind == TRIAGE_HEALTHY;
-}
-
 void recording_run(const struct catch *c, const struct job *job, struct job_result *out)
 {
     const struct catch_test *t = &c->test[job->test];
@@ -96,7 +78,7 @@ void recording_run(const struct catch *c, const struct job *job, struct job_resu
         return;
     }
 
-    recording_judge(c, t, path, out);
+    job_judge(c, path, &out->result);
     const enum run_outcome outcome = run_outcome_of(out->result.kind);
     out->unchecked = outcome == RUN_UNCHECKED;
     out->has_error = out->result.has_error;

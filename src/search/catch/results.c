@@ -50,12 +50,6 @@ static void tally_add(struct catch_tally *to, const struct catch_tally *more)
     to->processor += more->processor;
 }
 
-static void probing_add(struct catch_probing *to, const struct catch_probing *more)
-{
-    to->probed += more->probed;
-    to->unprobed += more->unprobed;
-}
-
 /* A native run will tell whether DRD is the reason. */
 static void left_out_take(struct catch_test *t, const struct test_end *end)
 {
@@ -69,7 +63,6 @@ static void left_out_take(struct catch_test *t, const struct test_end *end)
 static void simulations_take(struct catch_test *t, const struct job_result *r)
 {
     tally_add(&t->simulated, &r->tally);
-    probing_add(&t->probing, &r->probing);
     t->searched += r->tally.runs + r->unchecked;
     t->world += r->world;
     t->is_swept = r->is_swept;
@@ -92,7 +85,6 @@ static void simulations_take(struct catch_test *t, const struct job_result *r)
 static void recording_take(struct catch_test *t, const struct job_result *r)
 {
     tally_add(&t->recorded, &r->tally);
-    probing_add(&t->probing, &r->probing);
     t->recordings += r->tally.runs + r->unchecked;
     if (r->tally.passes && r->tally.seconds > t->slowest)
         t->slowest = r->tally.seconds;

@@ -439,23 +439,6 @@ static void raft_print(const struct catch *c, FILE *out)
     verdict_guess_print(&all, 0, out);
 }
 
-static void unprobed_print(const struct catch *c, FILE *out)
-{
-    char some[TEXT_MAX];
-    char all[TEXT_MAX];
-    uint64_t unprobed = 0;
-    uint64_t passes = 0;
-    for (const struct catch_test *t = c->test; t < c->test + c->tests; t++) {
-        unprobed += t->probing.unprobed;
-        passes += catch_passes(t);
-    }
-    if (unprobed)
-        fprintf(out,
-                "To save time, DRD left %s of %s passing runs unprobed, and may have missed a bug of Raft there.\n"
-                "With --runs alone, it probes every run.\n",
-                text_count(unprobed, some, sizeof some), text_count(passes, all, sizeof all));
-}
-
 static void count_print(size_t count, const char *one, const char *several, FILE *out)
 {
     char number[TEXT_MAX];
@@ -519,7 +502,6 @@ static void summary_print(const struct catch *c, const size_t count[CATCH_OUTCOM
     count_print(count[CATCH_NOT_CHECKED], "could not be checked.", "could not be checked.", out);
     count_print(count[CATCH_NOT_RUN], unreached, unreached, out);
     raft_print(c, out);
-    unprobed_print(c, out);
     busy_loops_print(c, out);
     clusterless_print(c, out);
     if (c->lacks_overload)

@@ -87,7 +87,7 @@ struct explore_try {
     bool doubts_pass;        /* ... and also if it passes */
     bool logs_visits;        /* It is not judged, and leaves a struct visit_log in place of its run. */
     bool is_trial;           /* It is such a run, and is judged only if its workload says `unchecked`. */
-    bool spares_probes;      /* If nothing fails, it is not probed. The search counts such runs. */
+    bool spares_probes;      /* If nothing fails and its Raft is a known library, it is not probed. */
     bool is_cursory;         /* A failure is not replayed, as if it were familiar. */
     uint64_t longest;        /* ns; a run that fails or lasts longer is not judged. 0: any run is */
     unsigned patience;       /* seconds of this machine, if fewer than the setting allows; 0: no further limit */
@@ -109,8 +109,6 @@ struct explore_outcome {
     uint64_t world;          /* ns that passed in the world */
     uint64_t elapsed;        /* the same up to the end of the simulation, and not up to its last event */
     bool missed;             /* a change of its plan came to nothing (docs/drd-simulate.md) */
-    bool is_probed;          /* a probe file has been applied to the run */
-    bool is_unprobed;        /* with `spares_probes`: it passed, and so was not probed */
     bool is_unstruck;        /* faults were asked for, and none hit a node */
     bool is_unplaced;        /* no program has the line of a hold or sleep; the run is not judged */
     bool has_visits;         /* with `logs_visits`: it passed, and has left its log */

@@ -80,7 +80,7 @@ bool go_batch_review(const struct search *s, struct search_case *c, const struct
     /* A test may do its work only once in a process, or its later clusters may defeat the probes. */
     const struct raft_seen *seen = &o->result.raft_seen;
     const bool is_too_short = c->elapsed < c->trials * s->batches.shortest / 2;
-    const bool lacks_raft = s->seen.count && !o->is_unprobed && (!seen->reach.nodes || *seen->problem);
+    const bool lacks_raft = s->seen.count && (!seen->reach.nodes || *seen->problem);
     if (c->kind == TRIAGE_HEALTHY && (is_too_short || lacks_raft))
         c->kind = TRIAGE_BROKEN;
     if (!*c->fingerprint)

@@ -214,8 +214,7 @@ void search_checks_choose(const struct search *s, struct explore_try *t)
     const uint64_t turn = (s->options.has_range ? t->seed : s->started) % PROBED_EVERY;
     if (turn == 1)
         t->checks |= CONCLUSION_READS;
-    if (may_skip_probes(s, t, turn))
-        t->checks |= CONCLUSION_PROBED_IF_FAILED;
+    t->spares_probes = may_skip_probes(s, t, turn);
     if (failed < INSPECTED_FAILURES || failed < s->done / INSPECTED_FAILURES)
         t->checks |= CONCLUSION_WAITS;
     if (!s->options.share && !run_outcome_count(s->count, RUN_PASSED)) /* drd catch asks the test's runner. */
@@ -235,7 +234,6 @@ bool search_next(struct search *s, struct explore_try *t, char **plan, struct sw
 {
     if (!try_choose(s, t, plan, sweep))
         return false;
-    t->spares_probes = s->options.samples_probes && s->started % SEARCH_PROBED_EVERY != 0;
     if (t->logs_visits || t->is_cursory)
         return true;
 

@@ -354,16 +354,11 @@ static bool give_up(const struct search *s, struct drd_error *e)
     return error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", s->note);
 }
 
-static bool case_commit(struct search *s, struct search_case *c, const struct explore_outcome *o, struct drd_error *e)
+static bool case_commit(struct search *s, struct search_case *c, struct drd_error *e)
 {
-    const size_t passes = run_outcome_count(s->count, RUN_PASSED);
     if (!journal_write(s, c))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", s->journal_path);
     search_take(s, c);
-
-    const size_t passed = run_outcome_count(s->count, RUN_PASSED) - passes; /* A batch counts as its trials, or not at all. */
-    s->probed += o->is_probed ? passed : 0;
-    s->unprobed += o->is_unprobed ? passed : 0;
     return true;
 }
 
@@ -375,7 +370,7 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
     if (!s->options.share && !group_find(s, c->fingerprint)) /* drd catch warns when it takes the failure. */
         known_warn(s->options.known, &o->result);
     if (c->trials)
-        return go_batch_review(s, c, o, path, e) && case_commit(s, c, o, e);
+        return go_batch_review(s, c, o, path, e) && case_commit(s, c, e);
     raft_seen_add(&s->raft_seen, &o->result.raft_seen);
     s->has_error |= o->result.has_error;
     busy_loop_note(o->added_steps, s->busy_loop);
@@ -394,7 +389,7 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
         return false;
     fresh_note(s, c, o);
     aim_learn_census(&s->aim, &o->census, c->seed, *c->tactic ? c->plan : c->played);
-    return case_commit(s, c, o, e);
+    return case_commit(s, c, e);
 }
 
 /* ---- all of them ---- */

@@ -18,8 +18,6 @@
 #include "util/map.h"
 
 #define SEARCH_KEPT 8 /* runs of one group that are kept */
-/* A probed replay costs up to 1.5 simulations, so this sample adds a seventh. A prime meets all kinds of runs. */
-#define SEARCH_PROBED_EVERY 11
 
 /* One try and what came of it, without what only its run tells. */
 struct search_case {
@@ -106,7 +104,6 @@ struct search_options {
     bool sweeps_at_once;     /* only sweep runs until the sweep is exhausted, and no random runs before them */
     bool omits_causes;       /* Nobody reads the causes of the groups, so no run is replayed for them. */
     uint64_t batches_until;  /* the last run that may be in a batch; 0 unless the caller reports go_batch_unconfirmed */
-    bool samples_probes;     /* Only one passing run in SEARCH_PROBED_EVERY is probed. */
     bool keeps_passing;      /* See passing.h. */
     bool keep_all, resume;
     const volatile int *stop; /* becomes nonzero: come to an end */
@@ -145,7 +142,6 @@ struct search {
     unsigned reached;        /* by any run (enum reach_goal) */
     enum project_lines project_lines;
     struct raft_seen raft_seen; /* in the runs of this start */
-    uint64_t probed, unprobed;  /* passing runs of this start, as in struct explore_outcome */
     size_t count[TRIAGE_KINDS];
     uint64_t world;          /* ns that passed in all worlds */
     uint64_t longest_pass;   /* ns of simulated time */

@@ -23,13 +23,14 @@
 #include "explore/search_plan.h"
 #include "explore/simulator.h"
 #include "failure/workload.h"
-#include "protocol/probed.h"
+#include "probe/probe.h"
 #include "raft/properties.h"
 #include "replay/confine.h"
 #include "simulate/simulate.h"
 #include "source/noting.h"
 #include "store/carried.h"
 #include "store/origin.h"
+#include "store/own_probes.h"
 #include "store/workload_index.h"
 #include "trace/slow.h"
 #include "trace/visit_log.h"
@@ -410,7 +411,6 @@ static void look_times(struct look *l, struct store *s)
     char text[16];
     const bool is_held = store_hold(s);
     l->out->is_unstruck = store_fact(s, SIMULATE_UNSTRUCK_FACT, text, sizeof text);
-    l->out->is_probed = store_fact(s, PROBED_FACT, NULL, 0);
     l->out->missed = store_fact(s, "plan_missed", text, sizeof text);
     if (store_fact(s, SCHEDULE_LINES_FACT, text, sizeof text))
         l->out->project_lines = strcmp(text, "none") ? PROJECT_LINES_SOME : PROJECT_LINES_NONE;
@@ -456,6 +456,22 @@ static uint64_t openings_after(const struct explore_setting *s, const struct exp
     return t->tactic ? t->aimed_at : UINT64_MAX;
 }
 
+/* Only the project's own probe file, or a guess, can check any other Raft. */
+static bool has_only_library(struct store *run)
+{
+    struct own_probes own;
+    struct store_process *process = NULL;
+    size_t count = 0;
+    own_probes_find(run, &own);
+    const bool is_read = !own.text && store_processes(run, &process, &count, NULL);
+    const struct probe_request r = {run, process, count, .is_implicit = true};
+    const bool has_library =
+        is_read && (probe_has_file(&r, PROBE_NEEDS_LINK, NULL) || probe_has_file(&r, PROBE_NEEDS_C_LIBRARY, NULL));
+    store_processes_free(process, count);
+    free(own.text);
+    return has_library;
+}
+
 static void judge(struct store *run, const struct explore_setting *s, const struct explore_try *t,
                   struct explore_outcome *out)
 {
@@ -468,7 +484,7 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
     plan_fini(&plan);
     l.finder = opening_finder_create(&out->openings, openings_after(s, t, out));
     const bool takes_shortcut = s->is_familiar && !slow_is_chosen(getenv(SLOW_VARIABLE), "familiar");
-    const unsigned checks = s->checks | t->checks | (t->spares_probes ? CONCLUSION_PROBED_IF_FAILED : 0);
+    const unsigned checks = s->checks | t->checks | (t->spares_probes && has_only_library(run) ? CONCLUSION_PROBED_IF_FAILED : 0);
     const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world, s->known, checks,
                                        takes_shortcut ? look_is_familiar : NULL,
                                        out->is_ready && s->faults ? look_step : NULL, t->skips, s->question, &out->answer};
@@ -482,7 +498,6 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
         call_census_take(&out->census, path, l.finder, MAX(t->aimed_at, out->ready + s->first_strike), t->census_length);
     opening_finder_destroy(l.finder);
     look_times(&l, run);
-    out->is_unprobed = t->spares_probes && !out->is_probed && out->result.kind == TRIAGE_HEALTHY;
     exposure_finder_fini(&l.exposures);
     free(l.sent);
 }
