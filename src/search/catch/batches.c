@@ -83,6 +83,10 @@ static enum again_next batch_ended(void *context, size_t index, const struct exp
     const bool is_new = is_of_raft && novelty_check(w->catch, w->job->test, result, w->out);
     w->out->is_repeat_red = false;
     batch_read(&w->batch, path, is_new ? outcome->failed : 0);
+    /* A trial that ends the JVM gets a run of its own, and so does a test that is unsuited. */
+    const bool is_repeated = w->batch.is_unsuited || result->completion == COMPLETION_CUT_OFF;
+    if (outcome->has_died || (explore_has_error(outcome) && !is_repeated))
+        job_error_keep(w->test, result->note, path, w->out);
     if (w->batch.has_moment)
         text_copy(result->kind == TRIAGE_VIOLATION ? "a violation of Raft" : "", w->batch.at_moment.failure,
                   BATCH_FAILURE);
@@ -121,6 +125,8 @@ static enum again_next alone_ended(void *context, size_t index, const struct exp
     struct job_result *out = w->out;
     const struct proposal *p = w->alone[index];
     const enum triage_kind kind = outcome->result.kind;
+    if (explore_has_error(outcome))
+        job_error_keep(w->test, outcome->result.note, path, out);
     if (!outcome->done || kind == TRIAGE_BROKEN)
         return AGAIN_GO_ON;
     w->ended++;

@@ -72,6 +72,7 @@ void catch_fini(struct catch *c)
 {
     for (size_t i = 0; i < c->tests; i++) {
         free(c->test[i].note);
+        free(c->test[i].error);
         free(c->test[i].target);
     }
     for (size_t i = 0; i < c->failures; i++)
@@ -141,11 +142,13 @@ static bool job_end(struct pool *p, int place, const struct worker_end *end, str
     const struct job job = p->job[place];
     struct job_result *r = workers_result(p->workers, place);
     /* A recording that was stopped has failed for that reason. */
-    if (end->is_stopped && (job.kind == JOB_RECORD || !r->is_done)) {
+    if (!r->is_done || (end->is_stopped && job.kind == JOB_RECORD)) {
+        char error[CATCH_ERROR];
+        text_copy(r->error, error, sizeof error);
         *r = (struct job_result){0};
-    } else if (!r->is_done) {
-        *r = (struct job_result){.unchecked = 1};
-        text_copy("drd crashed while it ran the test: please report this bug", r->note, sizeof r->note);
+        text_copy(error, r->error, sizeof r->error);
+        if (!end->is_stopped)
+            job_crash_note(p->catch, &job, end, r);
     }
     r->tally.seconds = (monotonic_seconds() - p->started[place]) * (job.width ? job.width : 1);
     if (!r->is_done)

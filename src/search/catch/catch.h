@@ -20,6 +20,7 @@
 
 #define CATCH_NATIVE_RUNS 10 /* that give a rate */
 #define CATCH_SCREENS 3
+#define CATCH_ERROR 600 /* bytes */
 #define CATCH_OTHER_LINES (TRIAGE_FAILURES * 100)
 
 enum catch_way {
@@ -89,7 +90,6 @@ struct catch_test {
     bool skips_simulator; /* it is only recorded */
     bool is_left_out;     /* It skipped itself under DRD. */
     bool is_skipped;      /* without DRD too; `note` says why */
-    bool has_error;       /* DRD or its machine failed in the check of a run. */
     bool is_excluded;     /* It cannot run; `note` says why. */
     bool is_repeat_red;   /* It failed in a run that `repeats` a violation. */
     bool is_swept;        /* as in a search */
@@ -103,6 +103,7 @@ struct catch_test {
     char busy_loop[SCHEDULE_PLACE];
     bool is_announced; /* `seen` was called */
     size_t repeats;    /* 1 + the index of another test's violation that it showed too; 0: none */
+    char *error;       /* the first reason why it cannot pass, such as a crash of DRD; NULL: there is none */
     char *note;        /* why a method does not work for it; NULL: no problem was seen */
 };
 
@@ -300,6 +301,7 @@ uint64_t catch_passes(const struct catch_test *t);    /* of those */
 uint64_t catch_unchecked(const struct catch_test *t); /* further runs */
 size_t catch_failed(const struct catch *c);           /* tests */
 size_t catch_new(const struct catch *c);              /* findings that are done and set the exit status */
+bool catch_has_error(const struct catch *c);          /* in any test */
 int catch_exit(const struct catch *c);
 
 /* ---- text.c, table.c, formats.c: these only write to `out` ---- */

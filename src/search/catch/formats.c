@@ -101,7 +101,7 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     json_native_failures(j, &t->natives);
     json_seen(j, c, index);
     target_json(c, index, j);
-    jw_put_string(j, "note", t->note);
+    jw_put_string(j, "note", t->error ?: t->note);
     jw_put_bool(j, "no_project_lines", t->project_lines == PROJECT_LINES_NONE);
     jw_put_string(j, "repeats", t->repeats ? c->failure[t->repeats - 1].result.fingerprint : NULL);
     if (catch_is_of_service(c))
@@ -256,6 +256,10 @@ static const char *skip_reason(const struct catch *c, size_t test)
                                                        [CATCH_SIMULATOR_ONLY] = "fails only under DRD",
                                                        [CATCH_NOT_RUN] = "not run within the time limit"};
     const enum catch_outcome outcome = catch_outcome(c, test);
+    if (c->test[test].error)
+        return NULL;
+    if (outcome == CATCH_PASSED && c->stopped_by)
+        return "the search was interrupted";
     return outcome == CATCH_NOT_CHECKED || outcome == CATCH_SKIPPED ? c->test[test].note : reason[outcome];
 }
 
@@ -332,6 +336,8 @@ static void junit_case(const struct catch *c, size_t test, FILE *out)
     }
     if (skip_reason(c, test))
         junit_skip(c, test, out);
+    if (t->error)
+        junit_element("error", NULL, t->error, NULL, out);
     junit_gaps(t, out);
     fputs(JUNIT_CASE_END, out);
 }
@@ -340,16 +346,18 @@ void catch_junit(const struct catch *c, FILE *out)
 {
     size_t skipped = 0;
     size_t failed = 0;
+    size_t errors = 0;
     for (size_t i = 0; i < c->tests; i++) {
         skipped += skip_reason(c, i) != NULL;
+        errors += c->test[i].error != NULL;
         for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
             failed += is_junit_failure(c, f, i);
     }
     fputs(JUNIT_DECLARATION "<testsuites name=\"drd catch\">\n", out);
     fprintf(
         out,
-        "<testsuite name=\"drd catch\" tests=\"%zu\" failures=\"%zu\" errors=\"0\" skipped=\"%zu\" time=\"%.3f\">\n",
-        c->tests, failed, skipped, c->seconds);
+        "<testsuite name=\"drd catch\" tests=\"%zu\" failures=\"%zu\" errors=\"%zu\" skipped=\"%zu\" time=\"%.3f\">\n",
+        c->tests, failed, errors, skipped, c->seconds);
     for (size_t i = 0; i < c->tests; i++)
         junit_case(c, i, out);
     fputs(JUNIT_END, out);

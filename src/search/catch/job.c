@@ -1,5 +1,6 @@
 #include "catch/job.h"
 
+#include <assert.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -28,6 +29,35 @@ void job_path(const struct catch *c, size_t test, const char *name, char out[PAT
 void job_found_path(const struct catch *c, const struct job *job, char out[PATH_MAX])
 {
     job_path(c, job->test, job_is_real_search(job) ? "recorded.run" : JOB_FOUND, out);
+}
+
+static void error_name(const char *why, const char *id, struct job_result *out)
+{
+    snprintf(out->error, sizeof out->error, "%.500s%s%s", why, *id ? "; its run is " : "", id);
+}
+
+void job_error_keep(const struct catch_test *t, const char *why, const char *run, struct job_result *out)
+{
+    struct refs_entry kept;
+    if (t->error || *out->error)
+        return;
+    const bool is_kept = !access(run, F_OK) && refs_new(&kept, NULL) && !rename(run, kept.path);
+    error_name(why, is_kept ? kept.id : "", out);
+}
+
+void job_crash_note(const struct catch *c, const struct job *job, const struct worker_end *end, struct job_result *out)
+{
+    struct triage_result died;
+    char path[PATH_MAX];
+    assert(!end->is_stopped);
+    triage_result_died(&died, end);
+    job_found_path(c, job, path);
+    out->unchecked = 1;
+    text_copy(died.note, out->note, sizeof out->note);
+    if (job_is_search(job))
+        job_error_keep(&c->test[job->test], died.note, path, out);
+    else
+        error_name(died.note, c->failure[job->failure].run.id, out);
 }
 
 void job_judge(const struct catch *c, const char *run, struct triage_result *out)
@@ -75,6 +105,12 @@ static bool slice_note(void *context, const char *run, struct drd_error *e)
 static bool slice_keep(void *context, const char *run, struct search_case *found, struct drd_error *e)
 {
     struct slice *s = context;
+    if (found->has_error) {
+        job_error_keep(&s->catch->test[s->job->test], found->note, run, s->out);
+        unlink(run);
+        return true;
+    }
+
     struct triage_result result = {.kind = found->kind, .red = found->is_red};
     text_copy(found->fingerprint, result.fingerprint, sizeof result.fingerprint);
     const bool is_wanted = s->job->kind != JOB_CONTROL && !s->out->is_left_out;
@@ -165,7 +201,8 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     text_copy(s.search.busy_loop, out->busy_loop, sizeof out->busy_loop);
     text_copy(s.search.unfinished, out->unfinished, sizeof out->unfinished);
     go_batch_unconfirmed(&s.search, out->unconfirmed, sizeof out->unconfirmed);
-    out->has_error = s.search.has_error;
+    if (s.search.has_error && !*out->error) /* The simulation has left no run. */
+        error_name(s.search.note, "", out);
     out->is_swept = s.search.is_swept;
     out->unchecked += !is_good;
     text_copy(is_good || (o.is_service && *s.search.note) ? s.search.note : e.message, out->note, sizeof out->note);
@@ -193,6 +230,11 @@ static void search_in_batch(const struct catch *c, const struct job *job, struct
 }
 
 /* ---- real runs ---- */
+
+static void record(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    recording_run(c, job, &stop, out);
+}
 
 static void overload(const struct catch *c, const struct job *job, struct job_result *out)
 {
@@ -341,15 +383,18 @@ static void stop_now(int signal)
 void job_run(const struct catch *c, const struct job *job, struct job_result *out)
 {
     static void (*const work[])(const struct catch *, const struct job *, struct job_result *) = {
-        [JOB_SIMULATE] = simulate,     [JOB_RECORD] = recording_run, [JOB_NATIVE] = run_natively,
-        [JOB_CONFIRM] = run_natively,  [JOB_WEIGH] = weigh,          [JOB_CONTROL] = simulate,
-        [JOB_SHRINK] = shrink_run,     [JOB_KEEP] = keeping_finish,  [JOB_STRESS] = stress,
-        [JOB_ORDER] = run_with_others, [JOB_PATCH] = patch,          [JOB_BATCH] = search_in_batch,
-        [JOB_SHOW] = keeping_show,     [JOB_OVERLOAD] = overload,    [JOB_COMPARE] = run_natively,
+        [JOB_SIMULATE] = simulate,     [JOB_RECORD] = record,       [JOB_NATIVE] = run_natively,
+        [JOB_CONFIRM] = run_natively,  [JOB_WEIGH] = weigh,         [JOB_CONTROL] = simulate,
+        [JOB_SHRINK] = shrink_run,     [JOB_KEEP] = keeping_finish, [JOB_STRESS] = stress,
+        [JOB_ORDER] = run_with_others, [JOB_PATCH] = patch,         [JOB_BATCH] = search_in_batch,
+        [JOB_SHOW] = keeping_show,     [JOB_OVERLOAD] = overload,   [JOB_COMPARE] = run_natively,
     };
     char directory[PATH_MAX];
     job_path(c, job->test, "", directory);
     mkdir(directory, 0700);
+    char found[PATH_MAX];
+    job_found_path(c, job, found);
+    unlink(found); /* After a crash, the run there is that of this job. */
     if (job->kind != JOB_KEEP && job->kind != JOB_SHOW)
         sigaction(SIGTERM, &(struct sigaction){.sa_handler = stop_now}, NULL);
     work[job->kind](c, job, out);

@@ -55,8 +55,8 @@ struct job_result {
     bool is_done;
     volatile bool is_idle; /* The job only waits from now on, and needs no slot. */
     struct catch_tally tally;
-    uint64_t unchecked; /* runs */
-    bool has_error;     /* as in struct triage_result */
+    uint64_t unchecked;      /* runs */
+    char error[CATCH_ERROR]; /* as in a test; may be "" */
     uint64_t world;
     uint64_t new_states;
     bool lacks_cluster;
@@ -98,6 +98,11 @@ struct job_result {
 void job_path(const struct catch *c, size_t test, const char *name, char out[PATH_MAX]);
 void job_found_path(const struct catch *c, const struct job *job, char out[PATH_MAX]);
 
+/* Notes the test's first error, and moves its run to the store. The run need not exist. */
+void job_error_keep(const struct catch_test *t, const char *why, const char *run, struct job_result *out);
+/* Fills the result of a job whose worker has crashed. */
+void job_crash_note(const struct catch *c, const struct job *job, const struct worker_end *end, struct job_result *out);
+
 void job_judge(const struct catch *c, const char *run, struct triage_result *out);
 bool job_has_run_tests(const struct catch *c, const char *run, struct drd_error *e);
 
@@ -133,7 +138,7 @@ void natives_add(struct catch_test *to, const struct catch_natives *more); /* af
 
 /* ---- recordings.c ---- */
 
-void recording_run(const struct catch *c, const struct job *job, struct job_result *out);
+void recording_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out);
 void overload_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out);
 
 /* ---- ways.c ---- */

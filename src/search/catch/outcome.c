@@ -49,6 +49,8 @@ static bool is_mostly_unchecked(const struct catch_test *t)
 
 static enum catch_outcome outcome_without_failure(const struct catch_test *t)
 {
+    if (t->error)
+        return CATCH_NOT_CHECKED;
     if (t->is_skipped)
         return CATCH_SKIPPED;
     if (t->raft_seen.has_unfit_file)
@@ -95,15 +97,26 @@ static bool has_only_failed(const struct catch *c, size_t test)
     return catch_runs(t) && !can_pass && catch_outcome(c, test) == CATCH_NOT_CHECKED;
 }
 
+bool catch_has_error(const struct catch *c)
+{
+    for (size_t i = 0; i < c->tests; i++) {
+        if (c->test[i].error)
+            return true;
+    }
+    return false;
+}
+
 int catch_exit(const struct catch *c)
 {
     if (c->stopped_by == SIGINT)
         return 128 + SIGINT;
     if (catch_new(c))
         return DRD_EXIT_DIFFERS;
+    if (c->stopped_by)
+        return 128 + c->stopped_by;
     for (size_t i = 0; i < c->tests; i++) {
         const struct catch_test *t = &c->test[i];
-        if (has_only_failed(c, i) || t->raft_seen.has_unfit_file || (t->has_error && is_mostly_unchecked(t)))
+        if (has_only_failed(c, i) || t->raft_seen.has_unfit_file || t->error)
             return DRD_EXIT_CANNOT;
     }
 

@@ -60,7 +60,7 @@ static struct recorder_options options_of(const struct catch *c, const struct ca
     return o;
 }
 
-void recording_run(const struct catch *c, const struct job *job, struct job_result *out)
+void recording_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out)
 {
     const struct catch_test *t = &c->test[job->test];
     char path[PATH_MAX];
@@ -69,19 +69,26 @@ void recording_run(const struct catch *c, const struct job *job, struct job_resu
     struct drd_error e = {0};
     job_found_path(c, job, path);
     job_path(c, job->test, JOB_PASSED, passed);
-    unlink(path);
     const bool is_made = recording_make(t->runner, options_of(c, t, path), &result, &e);
+    if (*stop)
+        return;
     out->is_left_out = is_made && runner_test_was_left_out(t->runner, path, &out->end);
-    if (!is_made || out->is_left_out || !job_has_run_tests(c, path, &e)) {
+    if (!is_made || (!out->is_left_out && !job_has_run_tests(c, path, &e))) {
         out->unchecked = 1;
         text_copy(e.message, out->note, sizeof out->note);
         return;
     }
 
-    job_judge(c, path, &out->result);
+    job_judge(c, path, &out->result); /* A test that was cut off looks like one that was left out. */
+    if (out->result.has_error && !*stop)
+        job_error_keep(t, out->result.note, path, out);
+    if (out->is_left_out) {
+        out->unchecked = 1;
+        return;
+    }
+
     const enum run_outcome outcome = run_outcome_of(out->result.kind);
     out->unchecked = outcome == RUN_UNCHECKED;
-    out->has_error = out->result.has_error;
     out->tally.runs = !out->unchecked;
     out->tally.passes = outcome == RUN_PASSED;
     out->has_failure = novelty_read(c, job->test, path, &out->result, out);

@@ -42,6 +42,12 @@ static void note_set(struct catch_test *t, const char *note)
     note_take(t, xstrdup(note));
 }
 
+static void error_take(struct catch_test *t, const char *error)
+{
+    if (!t->error && *error)
+        t->error = xstrdup(error);
+}
+
 static void tally_add(struct catch_tally *to, const struct catch_tally *more)
 {
     to->runs += more->runs;
@@ -465,7 +471,7 @@ static bool service_take(const struct catch *c, struct catch_test *t, const stru
     if (t->simulated.runs && c->options.search.lacks_requests && !t->raft_seen.reach.nodes)
         return error_set(e, DRD_EXIT_CANNOT, "%s: " SEARCH_NOTHING_CHECKED, t->runner->name);
     if (!t->simulated.runs && t->note)
-        return error_set(e, DRD_EXIT_CANNOT, "%s: %s", t->runner->name, t->note);
+        return error_set(e, DRD_EXIT_CANNOT, "%s: %s", t->runner->name, t->error ?: t->note);
     return true;
 }
 
@@ -473,7 +479,6 @@ static bool runs_take(struct catch *c, const struct job *job, struct job_result 
 {
     struct catch_test *t = &c->test[job->test];
     raft_seen_add(&t->raft_seen, &r->raft_seen);
-    t->has_error |= r->has_error;
     if (*r->busy_loop)
         text_copy(r->busy_loop, t->busy_loop, sizeof t->busy_loop);
     t->chases += job->chases * (job->kind == JOB_OVERLOAD ? ROUND_CHASES : 1);
@@ -554,6 +559,7 @@ static void first_failure_announce(struct catch *c, size_t test)
 bool results_take(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e)
 {
     bool is_taken = true;
+    error_take(&c->test[job->test], r->error);
     if (job->kind == JOB_NATIVE)
         natives_take(&c->test[job->test], r);
     else if (job->kind == JOB_STRESS)
@@ -676,7 +682,7 @@ void results_tidy_store(struct catch *c)
     while (all[first] && all[first]->is_native)
         first++;
     struct catch_failure *top = all[first] ? &c->failure[all[first] - c->failure] : NULL;
-    if (top && c->failures > 1 && refs_renew(&top->run, NULL))
+    if (top && (c->failures > 1 || catch_has_error(c)) && refs_renew(&top->run, NULL))
         tag_set(top);
     if (top)
         top_passing_keep(c, top);

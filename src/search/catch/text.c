@@ -256,7 +256,8 @@ static void row_print(const struct catch *c, size_t test, enum catch_outcome out
         suspect_print(c, test, out);
     } else if (outcome == CATCH_PASSED) {
         const uint64_t runs = catch_passes(t);
-        fprintf(out, " in %s run%s", text_count(runs, number, sizeof number), plural(runs));
+        fprintf(out, " %s %s run%s", c->stopped_by ? "after" : "in", text_count(runs, number, sizeof number),
+                plural(runs));
         if (t->native.passes)
             fprintf(out, ", and %" PRIu64 " without DRD", t->native.passes);
         unrepeated_print(t, out);
@@ -267,7 +268,7 @@ static void row_print(const struct catch *c, size_t test, enum catch_outcome out
         natives_passed_print(t, out);
     } else {
         fputs(": ", out);
-        text_plain(t->note, out);
+        text_plain(t->error ?: t->note, out);
         natives_passed_print(t, out);
     }
     fputc('\n', out);
@@ -278,7 +279,8 @@ static size_t rows_print(const struct catch *c, enum catch_outcome outcome, cons
 {
     size_t count = 0;
     for (size_t i = 0; i < c->tests; i++) {
-        if (catch_outcome(c, i) != outcome || count++ >= rows)
+        const bool has_error = outcome == CATCH_NOT_CHECKED && c->test[i].error; /* perhaps beside a failure */
+        if ((catch_outcome(c, i) != outcome && !has_error) || count++ >= rows)
             continue;
         fprintf(out, "%-10s ", label);
         row_print(c, i, outcome, out);
@@ -514,10 +516,10 @@ static void summary_print(const struct catch *c, const size_t count[CATCH_OUTCOM
 
 void catch_text_tests(const struct catch *c, size_t width, size_t rows, FILE *out)
 {
-    static const struct {
+    const struct {
         enum catch_outcome outcome;
         const char *label;
-    } kinds[] = {{CATCH_PASSED, "PASSED"},
+    } kinds[] = {{CATCH_PASSED, c->stopped_by ? "STOPPED" : "PASSED"},
                  {CATCH_SKIPPED, "SKIPPED"},
                  {CATCH_NOT_RUN, "NOT RUN"},
                  {CATCH_NOT_CHECKED, "UNCHECKED"},

@@ -101,6 +101,7 @@ enum project_lines { PROJECT_LINES_UNTRIED, PROJECT_LINES_NONE, PROJECT_LINES_SO
 struct explore_outcome {
     bool done;               /* it was judged: else `why` */
     bool stopped;            /* it was cancelled, or took too long */
+    bool has_died;           /* DRD crashed, as `why` and the result say. The run is still at its path. */
     bool is_simulated;       /* Only the check of the run is left. */
     int status;              /* of drd simulate, where it left no run: 125 to 129 */
     char why[400];           /* one line of drd simulate about that */
@@ -145,6 +146,12 @@ struct explore_outcome {
 static inline enum run_outcome explore_run_outcome(const struct explore_outcome *o)
 {
     return o->done && !o->stopped ? run_outcome_of(o->result.kind) : RUN_UNCHECKED;
+}
+
+/* The signal that stops a try also ends the replays of its check, and that is no error. */
+static inline bool explore_has_error(const struct explore_outcome *o)
+{
+    return o->result.has_error && !o->stopped;
 }
 
 /* The number of a broken rule and of the node that broke it. */

@@ -62,6 +62,7 @@ static void workload_read(struct search_case *c, const json_t *line)
 {
     const json_t *actions = json_object_get(line, "actions"), *exposures = json_object_get(line, "exposures");
     text_copy(jr_text(line, "note"), c->note, sizeof c->note);
+    c->has_error = json_is_true(json_object_get(line, "error"));
     c->is_unstruck = json_is_true(json_object_get(line, "unstruck"));
     c->lacks_workload = json_is_true(json_object_get(line, "lacks_workload"));
     c->is_promise = json_is_true(json_object_get(line, "promise"));
@@ -219,6 +220,8 @@ static void workload_write(struct json_writer *j, const struct search_case *c)
 {
     put_known(j, "note", c->note);
     put_known(j, "played", c->played);
+    if (c->has_error)
+        jw_put_bool(j, "error", true);
     if (c->is_unstruck)
         jw_put_bool(j, "unstruck", true);
     if (c->lacks_workload)

@@ -11,6 +11,7 @@
 #include "util/alloc.h"
 #include "util/memo.h"
 #include "util/processor_claim.h"
+#include "util/text.h"
 #include "util/workers.h"
 
 #define SECONDS 900 /* for one try, of this machine's time */
@@ -121,8 +122,14 @@ int explore_pool_wait(struct explore_pool *p, int ms)
         return -1;
     struct explore_outcome *o = workers_result(p->workers, place);
     o->stopped = end.is_stopped;
-    if (!o->done && !*o->why)
-        snprintf(o->why, sizeof o->why, "drd crashed while checking the run: please report this bug");
+    o->has_died = end.status && !end.is_stopped;
+    if (o->has_died) {
+        o->done = false;
+        triage_result_died(&o->result, &end);
+        text_copy(o->result.note, o->why, sizeof o->why);
+    } else if (!o->done && !*o->why) {
+        text_copy("it was stopped before DRD had checked it", o->why, sizeof o->why);
+    }
     if (!o->done && !o->status)
         o->status = DRD_EXIT_CANNOT;
     return place;

@@ -163,6 +163,9 @@ void search_take(struct search *s, struct search_case *c)
 
     if (*c->fingerprint)
         group_take(s, c);
+    if (c->has_error && !s->has_error) /* It sets the exit status, so its reason must be listed. */
+        s->unjudged.reasons = MIN(s->unjudged.reasons, UNJUDGED_REASONS - 1);
+    s->has_error |= c->has_error;
     if (c->kind == TRIAGE_BROKEN && *c->note)
         unjudged_add(&s->unjudged, c->note, c->run);
     for (size_t i = 0; i < c->actions; i++)
@@ -219,6 +222,8 @@ bool search_wants_run(const struct search *s, const struct search_case *c)
     const unsigned shards = s->options.shards ? s->options.shards : 1;
     const size_t most = (SEARCH_KEPT + shards - 1) / shards;
     const struct search_group *g = group_find(s, c->fingerprint);
+    if (c->has_error && (!s->has_error || unjudged_is_new(&s->unjudged, c->note)))
+        return true;
     if (c->kind == TRIAGE_BROKEN && s->has_workload && !s->options.share && unjudged_is_new(&s->unjudged, c->note))
         return true;
     return s->options.keep_all || (*c->fingerprint && (leads(s, c) || g->kept < most));
@@ -249,7 +254,8 @@ static bool keep(struct search *s, const char *path, struct search_case *c, stru
         return false;
     if (rename(path, to.path))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot keep a run as %s", to.path);
-    protocol_index_kept(to.path);
+    if (!c->has_error) /* This process would die of the same crash. */
+        protocol_index_kept(to.path);
     memcpy(c->run, to.id, sizeof c->run);
     return search_tag_run(s, c, to.path, e);
 }
@@ -337,6 +343,7 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     c->project_lines = o->project_lines;
     if (c->kind == TRIAGE_BROKEN)
         text_copy(o->done ? r->note : o->why, c->note, sizeof c->note);
+    c->has_error = explore_has_error(o);
     c->is_promise = r->is_promise;
     c->is_documented = r->is_documented;
     c->is_unstruck = o->is_unstruck;
@@ -372,11 +379,12 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
     if (c->trials)
         return go_batch_review(s, c, o, path, e) && case_commit(s, c, e);
     raft_seen_add(&s->raft_seen, &o->result.raft_seen);
-    s->has_error |= o->result.has_error;
     busy_loop_note(o->added_steps, s->busy_loop);
     if (c->kind == TRIAGE_BROKEN)
         text_copy(c->note, s->note, sizeof s->note);
-    if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done)
+    /* A share must keep the run with the error. A shard that gives up publishes nothing. */
+    const bool must_finish = s->options.share && (c->has_error || s->has_error);
+    if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done && !must_finish)
         return give_up(s, e);
     if (!s->done && s->options.accept && !s->options.accept(s->options.context, path, e))
         return false;
@@ -413,7 +421,7 @@ static bool over(const struct search *s, double begun)
     const struct search_share *share = s->options.share;
     if (search_has_found(s) || (share && share->is_needless(share->context)))
         return true;
-    if (s->done - s->resumed >= HOPELESS && search_checked_nothing(s))
+    if (s->done - s->resumed >= HOPELESS && (search_checked_nothing(s) || s->count[TRIAGE_BROKEN] == s->done))
         return true;
     return *s->options.stop || (s->options.seconds && monotonic_seconds() - begun >= (double)s->options.seconds);
 }
@@ -500,7 +508,7 @@ static void outcome_doubt(struct explore_outcome *o, uint64_t limit)
 static bool sweep_ended(struct search *s, const char *path, const struct explore_outcome *o, struct running *r,
                         struct drd_error *e)
 {
-    if (sweep_counts(&r->sweep, o))
+    if (o->has_died || sweep_counts(&r->sweep, o))
         return ended(s, path, o, &r->result, e) && sweep_learn(s, &r->sweep, o, path, e);
 
     const bool is_learned = sweep_learn(s, &r->sweep, o, path, e);
@@ -514,7 +522,11 @@ static bool sweep_ended(struct search *s, const char *path, const struct explore
 static bool finish(struct search *s, struct explore_pool *pool, int place, struct running *r, struct drd_error *e)
 {
     struct explore_outcome *o = explore_pool_outcome(pool, place);
-    if (r->try.seeks_workload && (o->needs_workload || s->has_workload))
+    if (o->has_died && r->result.trials) { /* A batch that does not pass would not count at all. */
+        s->started -= r->result.trials - 1;
+        r->result.trials = 0;
+    }
+    if (!o->has_died && r->try.seeks_workload && (o->needs_workload || s->has_workload))
         return start_with_workload(s, pool, place, r, e);
 
     const enum limit_verdict verdict = r->result.trials ? LIMIT_IS_FAIR : limit_review(s, o, r->result.plan);
@@ -647,7 +659,7 @@ int search_exit(const struct search *s)
 {
     if (search_failures(s))
         return DRD_EXIT_DIFFERS;
-    if (search_checked_nothing(s) || s->raft_seen.has_unfit_file)
+    if (s->has_error || search_checked_nothing(s) || s->raft_seen.has_unfit_file)
         return DRD_EXIT_CANNOT;
     if (search_struck_nothing(s) && s->unstruck > s->calm)
         return DRD_EXIT_CANNOT;

@@ -45,6 +45,7 @@ struct search_case {
     bool is_of_sweep;
     uint64_t trials;           /* of a batch; 0: it is one run */
     char note[UNJUDGED_TEXT];  /* why it was not judged */
+    bool has_error;            /* as explore_has_error */
     bool is_promise, is_documented; /* as in struct triage_result */
     bool is_unstruck;          /* as in struct explore_outcome */
     bool lacks_workload;       /* as in struct explore_outcome */
@@ -149,7 +150,7 @@ struct search {
     double processor;        /* seconds, of this start */
     double real;             /* seconds, of this start */
     const struct triage_result *judged; /* of the run that the `keep` of a share is called for */
-    bool has_error;          /* of any run, as in struct triage_result */
+    bool has_error;          /* of any case */
     char unfinished[400];    /* If this start ended before any run did, what held a run up; "": that is not known */
     char note[400];          /* why the last one was not judged, "" */
 };

@@ -132,7 +132,8 @@ static bool keep_run(void *context, const char *path, struct search_case *c, str
     if (rename(path, run.path))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot keep a run as %s", run.path);
 
-    protocol_index_kept(run.path);
+    if (!c->has_error)
+        protocol_index_kept(run.path);
     shard->pack(run.path);
     memcpy(c->run, run.id, sizeof c->run);
     return true;

@@ -248,7 +248,7 @@ static bool search(struct session *s, struct drd_error *e)
 
     const bool is_good = !c->tests || catch_run(&s->catch, e);
     progress_finish(&s->bar);
-    if (is_good && !c->failures)
+    if (is_good && !c->failures && !catch_has_error(c))
         fruitless_note();
     if (has_text && (is_good || c->failures || !catch_is_of_service(c))) {
         catch_text_end(c, verdict_width(), term_screen() ? SCREEN_ROWS : SIZE_MAX, stdout);
@@ -328,6 +328,7 @@ const struct drd_command cmd_catch = {
             "With a server's log as --failed, the search ends at a failure with its error.\n"
             "\n"
             "Exit status: 0 no new failure, 1 new failures, 5 CMD selects no test, 125 the\n"
-            "tests do not build, or no run could be checked, 130 Ctrl-C.\n",
+            "tests do not build, no run could be checked, or a check had an error,\n"
+            "130 Ctrl-C.\n",
     .run = run_catch,
 };

@@ -219,7 +219,7 @@ static bool is_kept(const struct search *s, const char *path)
 static void store_note(const struct search *s)
 {
     char path[PATH_MAX];
-    if (!s->groups && !s->options.keep_all)
+    if (!s->groups && !s->options.keep_all && !s->has_error)
         fruitless_note();
     for (size_t i = 0; s->options.typed && i < s->groups; i++)
         for (size_t k = 0; k < s->group[i].kept; k++)
@@ -243,7 +243,7 @@ static int print_merged(const struct cmd_context *c, const struct merged *m)
     int code = search_exit(&m->search);
     if (shard && !m->search.done)
         code = DRD_EXIT_OK; /* The other shards left it nothing to do. */
-    if (shard && code == DRD_EXIT_CANNOT && search_struck_nothing(&m->search))
+    if (shard && code == DRD_EXIT_CANNOT && search_struck_nothing(&m->search) && !m->search.has_error)
         code = DRD_EXIT_OK; /* Other shards may have had faults: --merge decides. */
     if (m->missing_count && code == DRD_EXIT_OK)
         code = DRD_EXIT_CANNOT;
@@ -411,6 +411,6 @@ const struct drd_command cmd_explore = {
             "then --merge. A shard may be killed or repeated: every run counts once.\n"
             "\n"
             "Exit status: 0 no failure, 1 failures found, 5 no test ran, 125 no run could be\n"
-            "checked, no fault hit a node, or a shard is missing.\n",
+            "checked, a check had an error, no fault hit a node, or a shard is missing.\n",
     .run = run_explore,
 };

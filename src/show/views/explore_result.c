@@ -216,7 +216,7 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
     char all[TEXT_MAX], world[TEXT_MAX], length[TEXT_MAX];
     if (!s->options.is_shipped)
         print_unreached(s);
-    printf("%s%s run%s, %zu failure%s%s", term_code(c->color, found ? TERM_BAD : TERM_GOOD),
+    printf("%s%s run%s, %zu failure%s%s", term_code(c->color, found || s->has_error ? TERM_BAD : TERM_GOOD),
            text_count(s->done, all, sizeof all), s->done == 1 ? "" : "s", found, found == 1 ? "" : "s",
            term_code(c->color, TERM_PLAIN));
     for (size_t k = 0, shown = 0; k < TRIAGE_KINDS; k++)
