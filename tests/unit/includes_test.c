@@ -116,7 +116,7 @@ static const struct arrow {
     {"verify", "source doc promise account verdict diagnose explore triage simulate replay program diff failure runner "
                "checkout protocol flow store trace waits jvm watch"},
     {"export", "steps answer sections doc account verdict incident failure history raft protocol flow store trace"},
-    {"native", "syntax runner failure program store trace"},
+    {"native", "fingerprint source syntax runner failure program store trace"},
     {"patch", "syntax native diagnose triage source failure replay runner store"},
     {"order", "values native explore probe tracer runner program store trace"},
     {"trials", "runner simulate store trace"},

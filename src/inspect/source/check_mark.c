@@ -215,7 +215,7 @@ static uint32_t stored_mark(const char *stored, const struct failure_item *item,
 }
 
 /* A helper may print several messages at one line, and only some of them need its mark. */
-static bool needs_mark(const struct store_process *process, size_t count, const struct failure_item *item)
+bool check_needs_mark(const struct store_process *process, size_t count, const struct failure_item *item)
 {
     char phrase[PHRASE_MAX];
     node_list_phrase(process, count, item->message, phrase);
@@ -255,7 +255,7 @@ bool check_marks_read(struct failure *f, struct store *s, const struct store_pro
     bool has_marks = false;
     struct failure_item *item;
     for (size_t i = 0; (item = item_at(f, i)); i++) {
-        if (needs_mark(process, count, item)) {
+        if (check_needs_mark(process, count, item)) {
             item->mark = stored_mark(stored, item, '=');
             item->former_mark = stored_mark(stored, item, '~');
             if (!is_final)

@@ -161,12 +161,10 @@ struct parts {
     char where[80]; /* a function; a file and a mark or a line where nothing else tells two checks apart */
 };
 
-void fingerprint_command(struct store *s, char *out, size_t size)
+static void command_name(const char *command, char *out, size_t size)
 {
-    char command[1024] = "";
     size_t used = 0;
     *out = '\0';
-    store_fact(s, "command", command, sizeof command);
     for (const char *p = command + strspn(command, " "); *p && used + 1 < size;) {
         size_t length = strcspn(p, " ");
         char word[256];
@@ -177,6 +175,13 @@ void fingerprint_command(struct store *s, char *out, size_t size)
         used += (size_t)snprintf(out + used, size - used, "%s%s", used ? " " : "", shown);
         p += length + strspn(p + length, " ");
     }
+}
+
+void fingerprint_command(struct store *s, char *out, size_t size)
+{
+    char command[1024] = "";
+    store_fact(s, "command", command, sizeof command);
+    command_name(command, out, size);
 }
 
 /* "main.(*raft).step(0xc000123, 0x3)" is main.(*raft).step; closures are counted by the compiler. */
@@ -202,6 +207,7 @@ struct subject {
     const struct conclusion *c;
     const struct conclusion_run *run;
     const struct failure_item *item; /* NULL: there is no message */
+    const char *command;             /* if the run has no store */
     rule_fn rule;                    /* NULL: the broken rules are no part of the name */
     bool has_timed_out;              /* somebody ended the command */
     bool is_first_version;           /* of this algorithm, which used the whole command line and the cut message */
@@ -318,7 +324,10 @@ static void rule_append(const struct raft_break *b, char *out, size_t size)
 static void name_origin(const struct subject *n, struct parts *p)
 {
     const struct failure_item *item = n->item;
-    fingerprint_command(n->run->store, p->who, sizeof p->who);
+    if (n->command)
+        command_name(n->command, p->who, sizeof p->who);
+    else
+        fingerprint_command(n->run->store, p->who, sizeof p->who);
     if (n->is_first_version || !item || (phrase_is_common(p->words) && !place_of(n).line))
         return;
 
@@ -437,7 +446,7 @@ static void name_mistaken(name_fn name, struct subject n, const struct verdict_f
 
 static void name_failure(name_fn name, struct conclusion *c, const struct conclusion_run *run, rule_fn rule)
 {
-    struct subject n = {c, run, c->item, rule, .has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT};
+    struct subject n = {c, run, c->item, .rule = rule, .has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT};
     name_with_aliases(name, n, &c->verdict.fingerprint, c->aliases);
     name_mistaken(name, n, &c->verdict.fingerprint, c->aliases, c->weak_aliases);
     name_after_statement(name, n, &c->verdict.fingerprint, c->aliases, c->weak_aliases);
@@ -467,6 +476,21 @@ void fingerprint_test(const struct conclusion *c, const struct conclusion_run *r
     name_after_statement(name_check, n, out, aliases, weak);
     if (strcmp(with_rule.value, out->value) != 0)
         alias_append(aliases, &with_rule);
+}
+
+void fingerprint_of_output(const struct fingerprint_output *o, struct verdict_fingerprint *out,
+                           char aliases[FINGERPRINT_ALIASES])
+{
+    struct conclusion *c = xcalloc(1, sizeof *c);
+    const struct store_process writer = {.number = o->failure->command.process, .exe = xstrdup(o->program)};
+    const struct conclusion_run run = {.process = &writer, .processes = 1};
+    c->failure = *o->failure;
+    c->failure.command.process = 0; /* Nobody saw what it waited for. */
+    c->exit_status = o->status;
+    name_with_aliases(name_check, (struct subject){c, &run, o->item, o->command, .has_timed_out = o->has_hung}, out,
+                      aliases);
+    free(writer.exe);
+    free(c);
 }
 
 static void name_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s)

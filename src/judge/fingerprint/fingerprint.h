@@ -26,6 +26,17 @@ void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run
 void fingerprint_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
                       struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES],
                       char weak[FINGERPRINT_ALIASES]);
+/* A command that failed without DRD, so that only its output is known. */
+struct fingerprint_output {
+    const struct failure *failure;   /* as failure_read_text gives it */
+    const struct failure_item *item; /* NULL: there is no message */
+    const char *program, *command;   /* its first word, and all its words with blanks between */
+    int status;
+    bool has_hung;
+};
+/* The value that a run with this output has, unless a replay or the nodes' state says more. */
+void fingerprint_of_output(const struct fingerprint_output *o, struct verdict_fingerprint *out,
+                           char aliases[FINGERPRINT_ALIASES]);
 /* Reads the first fingerprint of a list such as the aliases, and moves past it. */
 bool fingerprint_take(const char **list, struct verdict_fingerprint *out);
 /* A redacted run lacks the words that a fingerprint may be made of, so it carries the values of the whole run. */

@@ -16,7 +16,7 @@ bool accepting_has_rate(const struct catch *c, const struct catch_failure *f)
     return is_failure && known_rate_line(c->options.search.known, &f->result);
 }
 
-/* A native run has no fingerprint, so it counts only if no other failure of the test looks like it. */
+/* A native failure counts only if no other failure of the test looks like it. */
 static bool is_only_one_like(const struct catch *c, const struct catch_failure *f, const struct tally_kind *native)
 {
     for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++) {
@@ -103,7 +103,7 @@ static void row_print(const char *label, const char *text, FILE *out)
 void accepting_lines_print(const struct catch *c, const struct catch_failure *f, FILE *out)
 {
     const struct known *k = c->options.search.known;
-    if (f->is_known || f->is_native || f->is_warning || (!k && !*f->other_lines))
+    if (f->is_known || f->is_warning || (!k && !*f->other_lines))
         return;
 
     char *similar = known_similar(k, &f->result);

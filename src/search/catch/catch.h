@@ -20,6 +20,7 @@
 
 #define CATCH_NATIVE_RUNS 10 /* that give a rate */
 #define CATCH_SCREENS 3
+#define CATCH_OUTPUTS 16
 #define CATCH_ERROR 600 /* bytes */
 #define CATCH_OTHER_LINES (TRIAGE_FAILURES * 100)
 
@@ -52,8 +53,19 @@ struct catch_natives {
     uint64_t memory;          /* bytes, of the largest process */
     unsigned overruns;        /* runs that were stopped before any had passed */
     struct trial overrun;     /* the shortest of them */
-    bool is_over;             /* The test cannot be started, or skips itself. */
+    double waited;            /* seconds of the longest run that was stopped before any had passed, for any reason */
+    bool is_overdue;          /* Such a run took far longer than the passing runs under DRD. */
+    bool is_over;             /* The test cannot be started, skips itself, or has only hung. */
     unsigned passes_in_order; /* It always failed alone, and passed so often after the earlier tests of its process. */
+};
+
+/* The outputs of runs whose failures are known. A native run with such an output shows that failure too, even if the
+ * failure is named after something that only DRD sees. */
+struct catch_outputs {
+    struct catch_output {
+        char run[TRIAGE_FINGERPRINT], output[SYMPTOM_FINGERPRINT];
+    } item[CATCH_OUTPUTS];
+    size_t count;
 };
 
 /* What the batches of a JVM test have shown. Their trials count as simulated runs. */
@@ -75,6 +87,7 @@ struct catch_test {
     struct catch_tally simulated, recorded, overloaded, native;
     struct catch_overload overload;
     struct catch_natives natives;
+    struct catch_outputs known_outputs;
     struct catch_trials trials;
     char unconfirmed[512];       /* the words of go_batch_unconfirmed */
     struct catch_target *target; /* NULL: the test is from no report */
@@ -142,7 +155,7 @@ struct catch_failure {
     bool is_reduced; /* A batch has found that it needs each of its sleeps. */
     bool is_warning;
     bool is_in_job;                /* A job works on it, so only that job may change its stage. */
-    bool is_native;                /* Only runs without DRD showed it, so it has no run and no result. */
+    bool is_native;                /* Only runs without DRD showed it, so it has no run, and its result only a name. */
     bool needs_others;             /* It is native, and the order of its test's target names them. */
     bool has_passed;               /* the test itself noticed nothing */
     bool is_suspect;               /* the test failed in all simulated runs, and in no other */
@@ -261,6 +274,13 @@ bool catch_is_top(const struct catch *c, const struct catch_failure *f); /* It g
 /* Lists the findings that are done, the most important first. The list ends with NULL, and is to be freed. */
 const struct catch_failure **catch_findings(const struct catch *c);
 
+/* ---- known_outputs.c ---- */
+
+void known_outputs_add(struct catch_outputs *all, const char *run, const char *output);
+/* `run` is the fingerprint of a known failure; NULL: any. */
+bool known_outputs_have(const struct catch_outputs *all, const char *run, const struct symptom *native);
+bool catch_lists_native(const struct catch *c, const struct symptom *native); /* in --known, by its own name */
+
 /* ---- seen.c ---- */
 
 struct catch_seen {
@@ -296,12 +316,13 @@ enum catch_outcome {
 extern const char *const catch_outcome_ids[CATCH_OUTCOMES];
 
 enum catch_outcome catch_outcome(const struct catch *c, size_t test);
-uint64_t catch_runs(const struct catch_test *t);      /* simulated and recorded */
-uint64_t catch_passes(const struct catch_test *t);    /* of those */
-uint64_t catch_unchecked(const struct catch_test *t); /* further runs */
-size_t catch_failed(const struct catch *c);           /* tests */
-size_t catch_new(const struct catch *c);              /* findings that are done and set the exit status */
-bool catch_has_error(const struct catch *c);          /* in any test */
+uint64_t catch_runs(const struct catch_test *t);         /* simulated and recorded */
+uint64_t catch_passes(const struct catch_test *t);       /* of those */
+uint64_t catch_unchecked(const struct catch_test *t);    /* further runs */
+size_t catch_failed(const struct catch *c);              /* tests */
+size_t catch_new(const struct catch *c);                 /* findings that are done and set the exit status */
+bool catch_lacks_native_end(const struct catch_test *t); /* It passed under DRD; native runs began, and none ended. */
+bool catch_has_error(const struct catch *c);             /* in any test */
 int catch_exit(const struct catch *c);
 
 /* ---- text.c, table.c, formats.c: these only write to `out` ---- */

@@ -272,12 +272,27 @@ static bool mostly_waits(const struct catch_test *t)
     return t->native.seconds > 0 ? 2 * t->native.processor < t->native.seconds : !t->skips_simulator || t->searched;
 }
 
-/* Until a native run has passed, nothing tells a slow one from one that hangs. It must not block the machine for long.
- */
+/* A failure that counts needs no answer about a native hang. */
+static bool awaits_native_end(const struct catch *c, const struct catch_test *t)
+{
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (&c->test[f->test] == t && (f->stage < CATCH_RANKED ? !f->is_known : catch_counts(c, f)))
+            return false;
+    }
+    return catch_passes(t) && !t->native.runs;
+}
+
+/* Until a native run has passed, only the passes under DRD tell a slow one from one that hangs. It must not block the
+ * machine for long. */
 static double native_patience(const struct catch *c, const struct catch_test *t)
 {
+    const double share = patience_of(c, t, t->natives.overruns);
+    if (awaits_native_end(c, t) && !c->options.seconds)
+        return catch_real_limit(t, CATCH_HANG_MARGIN);
+    if (awaits_native_end(c, t))
+        return most(least(catch_real_limit(t, CATCH_HANG_MARGIN), share), catch_real_limit(t, CATCH_OVERDUE_MARGIN));
     const double usual = most(NATIVE_PATIENCE, PATIENCE_RUNS * run_seconds(t)) * (1U << 2 * t->natives.overruns);
-    return most(least(usual, patience_of(c, t, t->natives.overruns)), 3 * catch_simulated_length(t));
+    return most(least(usual, share), 3 * catch_simulated_length(t));
 }
 
 static bool is_native_due(const struct catch *c, const struct catch_test *t)
@@ -286,7 +301,8 @@ static bool is_native_due(const struct catch *c, const struct catch_test *t)
     const bool is_late = c->options.seconds && c->seconds > SLICE_SECONDS && !t->skips_simulator;
     const bool goes_first = (is_late || t->target) && !t->trials.are_possible;
     const bool has_begun = t->searched || t->recordings || t->overruns || goes_first;
-    const bool deserves_retry = !t->is_over && !unranked_of(c, t) && t->natives.overruns < NATIVE_OVERRUNS;
+    const bool may_retry = awaits_native_end(c, t) || (!t->is_over && t->natives.overruns < NATIVE_OVERRUNS);
+    const bool deserves_retry = may_retry && !unranked_of(c, t);
     const bool is_hopeless = t->natives.is_over || (t->natives.overruns && !t->native.runs && !deserves_retry);
     if (!has_begun || is_hopeless || t->native.runs >= natives_wanted(c, t))
         return false;
@@ -451,8 +467,8 @@ static bool search_choose(const struct catch *c, const struct job_room *room, st
         job->runs = job->kind == JOB_SIMULATE ? slice_runs(c, t, job->width) : 1;
         job->seconds = (uint64_t)patience_of(c, t, t->overruns);
         job->patience = run_patience(c, t);
-        /* Until a recording has passed, nothing stops one that hangs. That must not delay a failure that is known. */
-        if (job->kind == JOB_RECORD && has_failed(c, t))
+        /* Until a run has passed, nothing stops a recording that hangs. That must not delay a failure that is known. */
+        if (job->kind == JOB_RECORD && has_failed(c, t) && !catch_passes(t) && !t->native.passes)
             job->seconds = (uint64_t)least((double)job->seconds, native_patience(c, t) * (t->overruns + 1));
     }
     return true;

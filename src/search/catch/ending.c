@@ -3,8 +3,11 @@
 
 #include <sys/param.h>
 
-#define CHASES_MOST 12   /* for the failures without a run of a test whose search is over */
-#define BRIEF_SECONDS 3  /* A real run of this length may end by itself when nobody needs it any more. */
+#include "catch/repetition.h"
+
+#define CHASES_MOST 12  /* for the failures without a run of a test whose search is over */
+#define BRIEF_SECONDS 3 /* A real run of this length may end by itself when nobody needs it any more. */
+#define JVM_START_SECONDS 2
 #define EXAMINE_LEAST 30 /* seconds after the search */
 #define EXAMINE_UNLIMITED 300
 
@@ -23,6 +26,17 @@ double catch_real_seconds(const struct catch_test *t)
     if (t->native.runs)
         return t->native.passes ? t->natives.slowest : t->native.seconds / (double)t->native.runs;
     return t->simulated.runs ? (double)t->world / 1e9 / (double)t->simulated.runs : t->slowest;
+}
+
+/* A real run has the waits that the simulator skips, and the work that it does. A trial lacks the start of its JVM. */
+double catch_real_limit(const struct catch_test *t, unsigned margin)
+{
+    if (!catch_passes(t) && !t->native.passes)
+        return 0;
+    const double runs = (double)t->searched;
+    const double simulated = t->simulated.passes ? ((double)t->world / 1e9 + t->simulated.seconds) / runs : 0;
+    const double start = t->trials.batches ? MAX(t->trials.alone_seconds, JVM_START_SECONDS) : 0;
+    return (double)repetition_timeout(MAX(simulated + start, MAX(t->slowest, t->natives.slowest)), margin) / 1000;
 }
 
 /* Failures may be examined for a quarter of the time limit after the search has ended. */
@@ -98,6 +112,7 @@ bool job_is_late(const struct catch *c, const struct job *job)
     const double length = t->native.passes ? t->natives.slowest : catch_simulated_length(t);
     const bool is_short = length > 0 && length < grace;
     const bool has_failures = job->chases || (job->kind == JOB_OVERLOAD && overload_has_failures(t));
-    const bool may_end = has_failures || (job_needs_machine(job) && is_short);
+    const bool decides_pass = job->kind == JOB_NATIVE && catch_passes(t) && !t->native.runs;
+    const bool may_end = has_failures || decides_pass || (job_needs_machine(job) && is_short);
     return !may_end || c->seconds >= (double)c->options.seconds + grace;
 }

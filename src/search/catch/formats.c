@@ -65,6 +65,7 @@ static void json_native_failures(struct json_writer *j, const struct catch_nativ
         jw_object(j);
         jw_put_text(j, "text", natives->failed.kind[i].symptom.text);
         jw_put_text(j, "place", natives->failed.kind[i].symptom.place);
+        jw_put_string(j, "fingerprint", natives->failed.kind[i].symptom.fingerprint);
         jw_end(j);
     }
     jw_end(j);
@@ -202,6 +203,7 @@ static void json_finding(struct json_writer *j, const struct catch *c, const str
     if (f->pause.count)
         jw_put_uint(j, "pause_ns", f->pause.ns);
     jw_put_text(j, "fingerprint", f->result.fingerprint);
+    json_known_lines(j, f);
     jw_put_text(j, "run", f->run.id);
     jw_end(j);
     free(words);

@@ -113,6 +113,7 @@ static bool slice_keep(void *context, const char *run, struct search_case *found
 
     struct triage_result result = {.kind = found->kind, .red = found->is_red};
     text_copy(found->fingerprint, result.fingerprint, sizeof result.fingerprint);
+    text_copy(found->aliases, result.aliases, sizeof result.aliases);
     const bool is_wanted = s->job->kind != JOB_CONTROL && !s->out->is_left_out;
     if (!is_wanted || !novelty_read(s->catch, s->job->test, run, &result, s->out)) {
         unlink(run);

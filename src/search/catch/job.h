@@ -6,6 +6,9 @@
 
 #define CATCH_CONTROL_RUNS 8
 #define CATCH_COMPARE_SECONDS 10 /* after which no further native run delays the weighing of a failure */
+/* Margins for catch_real_limit, before a native run has passed. It may do work that DRD refuses, or wait for a disk. */
+#define CATCH_OVERDUE_MARGIN 3
+#define CATCH_HANG_MARGIN 60
 #define CATCH_SWEEP_RUNS 96 /* simulated runs within which the random delays and the sweep make most of their finds */
 
 /* The kinds from JOB_CONFIRM on work on a failure. */
@@ -79,6 +82,7 @@ struct job_result {
     bool is_left_out; /* The test skipped itself or was not found, as `end` says. */
     struct test_end end;
     struct catch_natives natives;
+    struct catch_outputs known_outputs;
     struct batch_result trials;
     char unconfirmed[512];
     struct stress stress;
@@ -194,6 +198,8 @@ double catch_seconds_after_search(const struct catch *c);
 double catch_seconds_left(const struct catch *c);          /* with those after the search */
 double catch_simulated_length(const struct catch_test *t); /* seconds; 0 unless all simulated runs have passed */
 double catch_real_seconds(const struct catch_test *t);     /* of a run outside the simulator; 0: not known */
+/* Seconds after which a real run has taken far longer than the runs that passed, plus `margin`. 0: none has passed. */
+double catch_real_limit(const struct catch_test *t, unsigned margin);
 /* Whether a failure that has no run is still worth a job of this way, even if the search is over. */
 bool catch_chases(const struct catch *c, const struct catch_test *t, enum catch_way way);
 bool catch_has_open_rank(const struct catch *c); /* Native runs may still show that a failure is frequent. */

@@ -19,8 +19,11 @@
 
 static void hang_add(const struct catch_test *t, struct catch_natives *to, struct trial hung, double slowest)
 {
-    snprintf(hung.symptom.text, sizeof hung.symptom.text, "it %s after %.0f s, although it passes within %.1f s",
-             *hung.symptom.place ? "was still here" : "had not ended", hung.end.seconds, MAX(slowest, 0.1));
+    char usual[48] = "under DRD";
+    if (slowest > 0)
+        snprintf(usual, sizeof usual, "within %.1f s", MAX(slowest, 0.1));
+    snprintf(hung.symptom.text, sizeof hung.symptom.text, "it %s after %.0f s, although it passes %s",
+             *hung.symptom.place ? "was still here" : "had not ended", hung.end.seconds, usual);
     hung.symptom.is_stopped = false; /* It was not merely slow. */
     tally_count(&to->failed, &hung.symptom, target_symptom(t));
 }
@@ -31,6 +34,10 @@ void natives_add(struct catch_test *t, const struct catch_natives *more)
     tally_join(&to->failed, &more->failed);
     if (more->overruns && (!to->overruns || more->overrun.end.seconds < to->overrun.end.seconds))
         to->overrun = more->overrun;
+    else if (!to->overruns && more->waited > 0) /* for the name of the hang */
+        to->overrun = more->overrun;
+    to->waited = MAX(to->waited, more->waited);
+    to->is_overdue |= more->is_overdue;
     to->slowest = MAX(to->slowest, more->slowest);
     to->memory = MAX(to->memory, more->memory);
     to->overruns += more->overruns;
@@ -69,6 +76,27 @@ static bool wants_more(const struct catch *c, const struct job *job, const struc
     return !r->tally.passes && (elapsed < CONFIRM_QUICK_SECONDS || t->native.runs + r->tally.runs < CONFIRM_SLOW_RUNS);
 }
 
+static bool has_exceeded(const struct catch_test *t, const struct trial *stopped, unsigned margin)
+{
+    return catch_passes(t) && stopped->end.seconds >= catch_real_limit(t, margin);
+}
+
+/* No native run has passed so far. `is_cut_short`: the search has ended. */
+static void stopped_take(const struct catch_test *t, const struct trial *stopped, bool is_cut_short,
+                         struct job_result *out)
+{
+    if (has_exceeded(t, stopped, CATCH_HANG_MARGIN)) {
+        out->tally.runs++;
+        out->natives.is_over = true; /* Each further run would take as long. */
+        hang_add(t, &out->natives, *stopped, 0);
+        return;
+    }
+    out->natives.overruns += !is_cut_short;
+    out->natives.overrun = *stopped;
+    out->natives.waited = stopped->end.seconds;
+    out->natives.is_overdue = has_exceeded(t, stopped, CATCH_OVERDUE_MARGIN);
+}
+
 /* False: no further run is to follow. */
 static bool one_run(const struct catch_test *t, double patience, const volatile int *stop, struct job_result *out)
 {
@@ -84,13 +112,12 @@ static bool one_run(const struct catch_test *t, double patience, const volatile 
         out->natives.is_over = true;
         return false;
     }
-    if (*stop)
-        return false;
     if (end.ending == TEST_STOPPED && !has_passed) {
-        out->natives.overruns++;
-        out->natives.overrun = trial;
+        stopped_take(t, &trial, *stop, out);
         return false;
     }
+    if (*stop)
+        return false;
 
     out->tally.runs++;
     if (end.ending == TEST_PASSED) {

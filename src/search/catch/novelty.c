@@ -74,6 +74,8 @@ bool novelty_read(const struct catch *c, size_t test, const char *path, const st
     const bool has_failed = triage_kinds[run->kind].failure && target_run_read(t, path, &out->symptom);
     if (!has_failed)
         out->symptom = (struct symptom){0};
+    if (known_covers(c->options.search.known, run->fingerprint, run->aliases))
+        known_outputs_add(&out->known_outputs, run->fingerprint, out->symptom.fingerprint);
     out->match = has_failed && !catch_has_faults(c) ? target_match(t, &out->symptom) : MATCH_NONE;
     if (c->options.logged && triage_kinds[run->kind].failure)
         out->match = target_log_match(c->options.logged, path, run->red);

@@ -30,6 +30,11 @@ uint64_t catch_unchecked(const struct catch_test *t)
     return t->searched + t->recordings - catch_runs(t);
 }
 
+bool catch_lacks_native_end(const struct catch_test *t)
+{
+    return catch_passes(t) && t->natives.waited > 0 && !t->native.runs;
+}
+
 static enum catch_outcome failure_outcome(const struct catch *c, const struct catch_failure *f)
 {
     if (f->is_known && !accepting_is_exceeded(c, f))
@@ -55,7 +60,7 @@ static enum catch_outcome outcome_without_failure(const struct catch_test *t)
         return CATCH_SKIPPED;
     if (t->raft_seen.has_unfit_file)
         return CATCH_NOT_CHECKED;
-    if (catch_passes(t) && !is_mostly_unchecked(t))
+    if (catch_passes(t) && !is_mostly_unchecked(t) && !catch_lacks_native_end(t))
         return CATCH_PASSED;
     return t->note ? CATCH_NOT_CHECKED : CATCH_NOT_RUN;
 }

@@ -42,27 +42,39 @@ static bool is_data_race(const struct catch_failure *f)
     return f->defect.kind == DEFECT_DATA_RACE || f->defect.kind == DEFECT_TEST_DATA_RACE;
 }
 
-/* A test may fail in several ways. A missed deadline must not borrow the rank of another failure, so it needs the same
- * line. For other failures it is enough that nothing speaks against it. */
+/* A test may fail in several ways. A known failure must not hide another, so it needs the same output. A missed
+ * deadline must not borrow the rank of another failure, so it needs the same line. For other failures it is enough that
+ * nothing speaks against it. */
 bool catch_is_like_native(const struct catch *c, const struct catch_failure *f, const struct tally_kind *kind)
 {
+    const struct catch_test *t = &c->test[f->test];
     const struct symptom *native = &kind->symptom;
     const char *place = *f->symptom.place ? f->symptom.place : f->result.place;
     if (f->is_warning || f->has_passed || f->needs_others || match_is_sure(f->match) != match_is_sure(kind->match))
         return false;
-    const struct catch_test *t = &c->test[f->test];
-    const bool always_fails = !t->native.passes && (!catch_passes(t) || t->native.runs >= CATCH_NATIVE_RUNS);
-    if (match_is_sure(f->match) || f->is_native || always_fails)
+    if (match_is_sure(f->match))
+        return true;
+
+    const bool has_same_output = *native->fingerprint && text_is(f->symptom.fingerprint, native->fingerprint);
+    const bool are_hangs = native->is_timeout && (f->result.kind == TRIAGE_HANG || f->defect.kind == DEFECT_HANG);
+    if (f->is_native)
+        return text_is(f->symptom.fingerprint, native->fingerprint);
+    if (f->is_known)
+        return has_same_output || are_hangs || known_outputs_have(&t->known_outputs, f->result.fingerprint, native);
+    if (catch_lists_native(c, native) && !has_same_output)
+        return false;
+
+    if (!t->native.passes && (!catch_passes(t) || t->native.runs >= CATCH_NATIVE_RUNS)) /* It always fails. */
         return true;
     if (native->is_data_race || is_data_race(f))
-        return native->is_data_race && (is_data_race(f) || f->is_known);
-    if (native->is_timeout && (f->result.kind == TRIAGE_HANG || f->defect.kind == DEFECT_HANG))
+        return native->is_data_race && is_data_race(f);
+    if (are_hangs)
         return true;
     if (*place && *native->place)
         return text_is(text_base_name(place), text_base_name(native->place));
 
     const bool is_mild = f->pause.kind == PAUSE_NONE || f->pause.kind == PAUSE_SHORT;
-    return (!*place && !*native->place) || is_mild || f->defect.kind != DEFECT_NONE || f->is_known || f->is_suspect;
+    return (!*place && !*native->place) || is_mild || f->defect.kind != DEFECT_NONE || f->is_suspect;
 }
 
 uint64_t catch_native_runs(const struct catch *c, const struct catch_failure *f)
@@ -165,14 +177,13 @@ bool catch_is_finding(const struct catch *c, const struct catch_failure *f)
     return c->options.are_flaky || catch_reason(c, f) != REASON_ONLY_UNDER_DRD;
 }
 
-/* A failure without a run has no fingerprint, so nobody could declare it known. */
 bool catch_counts(const struct catch *c, const struct catch_failure *f)
 {
     if (!catch_is_finding(c, f))
         return false;
     if (c->options.is_strict || c->options.are_flaky)
         return true;
-    return catch_rank(c, f) < CATCH_RANK_NOTE && !(f->is_native && c->options.search.known);
+    return catch_rank(c, f) < CATCH_RANK_NOTE;
 }
 
 static double native_rate(const struct catch_test *t)

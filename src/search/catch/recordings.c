@@ -53,10 +53,13 @@ static bool has_delays(const struct catch *c, const struct catch_test *t)
 static struct recorder_options options_of(const struct catch *c, const struct catch_test *t, const char *path)
 {
     struct recorder_options o = {.output = path, .timeout = 1000 * job_own_limit(t->runner)};
+    const uint64_t limit = (uint64_t)(1000 * catch_real_limit(t, HANG_MARGIN));
     if (has_delays(c, t))
         o.holds = repetition_holds(search_first_seed(&c->options.search) + t->recordings);
     if (t->recorded.passes)
         o.timeout = repetition_timeout(t->slowest, HANG_MARGIN);
+    else if (limit && (!o.timeout || limit < o.timeout))
+        o.timeout = limit;
     return o;
 }
 

@@ -479,6 +479,8 @@ static bool runs_take(struct catch *c, const struct job *job, struct job_result 
 {
     struct catch_test *t = &c->test[job->test];
     raft_seen_add(&t->raft_seen, &r->raft_seen);
+    for (size_t i = 0; i < r->known_outputs.count; i++)
+        known_outputs_add(&t->known_outputs, r->known_outputs.item[i].run, r->known_outputs.item[i].output);
     if (*r->busy_loop)
         text_copy(r->busy_loop, t->busy_loop, sizeof t->busy_loop);
     t->chases += job->chases * (job->kind == JOB_OVERLOAD ? ROUND_CHASES : 1);
@@ -516,10 +518,33 @@ static struct catch_failure *native_add(struct catch *c, size_t test, const stru
     *f = (struct catch_failure){.test = test,
                                 .stage = CATCH_KEEP,
                                 .is_native = true,
-                                .result.kind = TRIAGE_CHECK,
+                                .is_known = catch_lists_native(c, symptom),
+                                .result.kind = symptom->is_timeout ? TRIAGE_HANG : TRIAGE_CHECK,
                                 .symptom = *symptom,
                                 .match = match};
+    text_copy(symptom->fingerprint, f->result.fingerprint, sizeof f->result.fingerprint);
+    text_copy(symptom->aliases, f->result.aliases, sizeof f->result.aliases);
+    snprintf(f->result.title, sizeof f->result.title, "%.100s, without DRD: %.130s", c->test[test].runner->name,
+             symptom->text);
     return f;
+}
+
+/* Each way in which the test has failed natively needs a finding, or a known one could hide the others. */
+static void native_findings_add(struct catch *c, size_t test)
+{
+    struct catch_test *t = &c->test[test];
+    const struct tally *failed = &t->natives.failed;
+    const struct tally_kind *reported = target_native(t);
+    if (t->natives.passes_in_order)
+        return;
+    if (reported && !target_failure(c, test))
+        native_add(c, test, &reported->symptom, reported->match);
+    for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++) {
+        if (k != reported && !t->is_repeat_red && !catch_has_run_like(c, test, k))
+            native_add(c, test, &k->symptom, k->match);
+    }
+    if (failed->has_more && c->options.search.known)
+        error_take(t, "its native runs failed in more ways than DRD can compare with the known failures");
 }
 
 static void order_take(struct catch *c, size_t test, const struct order *order)
@@ -570,6 +595,8 @@ bool results_take(struct catch *c, const struct job *job, struct job_result *r, 
         is_taken = runs_take(c, job, r, e);
     else
         failure_take(c, job, r);
+    if (c->is_ending) /* A failure may have turned out to be known. */
+        native_findings_add(c, job->test);
     test_settle(c, job->test);
     first_failure_announce(c, job->test);
     return is_taken;
@@ -600,23 +627,19 @@ static bool adds_nothing(const struct catch *c, const struct catch_failure *f, b
     return false;
 }
 
-/* A test that fails in several ways natively is named once, apart from the failure that CI saw. */
-static void native_findings_add(struct catch *c, size_t test)
+/* The search ended before a native run did, so DRD cannot tell a hang from a slow run. */
+static void unended_note(const struct catch *c, struct catch_test *t)
 {
-    const struct catch_test *t = &c->test[test];
-    const struct tally *failed = &t->natives.failed;
-    const struct tally_kind *reported = target_native(t);
-    const struct tally_kind *other = NULL;
-    if (reported && !target_failure(c, test))
-        native_add(c, test, &reported->symptom, reported->match);
-    for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++) {
-        if (k != reported && catch_has_run_like(c, test, k))
-            return;
-        if (k != reported && (!other || k->match > other->match))
-            other = k;
-    }
-    if (other && !t->is_repeat_red)
-        native_add(c, test, &other->symptom, other->match);
+    if (!catch_lacks_native_end(t) || c->stopped_by)
+        return;
+    const struct tally_kind hang = {.symptom = t->natives.overrun.symptom};
+    const bool is_explained =
+        catch_has_run_like(c, (size_t)(t - c->test), &hang) || catch_lists_native(c, &hang.symptom);
+    char *why = xasprintf("no native run ended, and one was stopped after %.0f s: it hangs or is slow; raise --for",
+                          t->natives.waited);
+    if (t->natives.is_overdue && !is_explained)
+        error_take(t, why);
+    note_take(t, why);
 }
 
 static bool has_missed_overload(const struct catch *c)
@@ -650,6 +673,7 @@ void results_close(struct catch *c)
                                    t->natives.passes_in_order, t->natives.passes_in_order));
             continue;
         }
+        unended_note(c, t);
         native_findings_add(c, i);
         if (catch_runs(t) && catch_outcome(c, i) == CATCH_NOT_RUN)
             note_set(t, catch_has_faults(c) ? "no run passed under faults"

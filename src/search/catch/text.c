@@ -119,8 +119,7 @@ static void natives_print(const struct catch *c, const struct catch_failure *f, 
         return;
     }
     const uint64_t runs = catch_runs(t) + t->overloaded.runs;
-    fprintf(out, "%-10s DRD did not get this failure in its %" PRIu64 " run%s.%s\n", "", runs, plural(runs),
-            catch_counts(c, f) ? "" : " So it cannot tell whether --known lists it, and does not count it.");
+    fprintf(out, "%-10s DRD did not get this failure in its %" PRIu64 " run%s.\n", "", runs, plural(runs));
 }
 
 /* Prints text that was written to memory, in rows of `width`. */
@@ -187,6 +186,8 @@ void catch_text_failure(const struct catch *c, const struct catch_failure *f, bo
         fprintf(last.out, " (%s)", f->bytes ? text_size(f->bytes, size, sizeof size) : "as found");
         fprintf(last.out, ", fingerprint %s; for more, run drd explain %s\n", f->result.fingerprint, f->run.id);
     }
+    if (f->is_native)
+        fprintf(last.out, "%-10s no run, fingerprint %s\n", "", f->result.fingerprint);
     accepting_lines_print(c, f, last.out);
     fputc('\n', last.out);
     folded_end(&last, style->width, out);
@@ -198,7 +199,7 @@ static void natives_passed_print(const struct catch_test *t, FILE *out)
 {
     if (t->native.passes)
         fprintf(out, "; %" PRIu64 " native run%s passed", t->native.passes, plural(t->native.passes));
-    else if (t->natives.overruns)
+    else if (t->natives.overruns && !catch_passes(t))
         fprintf(out, "; a native run had not ended after %.0f s", t->natives.overrun.end.seconds);
 }
 

@@ -16,7 +16,7 @@ bool catch_has_run_like(const struct catch *c, size_t test, const struct tally_k
         if (f->test == test && f->stage != CATCH_DROPPED && catch_is_like_native(c, f, native))
             return true;
     }
-    return false;
+    return known_outputs_have(&c->test[test].known_outputs, NULL, &native->symptom);
 }
 
 unsigned ways_lacking_runs(const struct catch *c, const struct catch_test *t, enum catch_way way)
@@ -29,7 +29,7 @@ unsigned ways_lacking_runs(const struct catch *c, const struct catch_test *t, en
     unsigned count = 0;
     const struct tally *failed = &t->natives.failed;
     for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++)
-        count += !catch_has_run_like(c, test, k);
+        count += !catch_has_run_like(c, test, k) && !catch_lists_native(c, &k->symptom);
 
     const bool needs_stress = target_native(t) && !tally_reported(failed);
     return count + (way == WAY_OVERLOADED && needs_stress && !target_failure(c, test));

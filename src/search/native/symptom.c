@@ -103,9 +103,10 @@ void symptom_read(const struct runner_test *t, int status, const char *output, s
         snprintf(out->sign->text, sizeof out->sign->text, "exited with status %d", status);
         wording_make(out->sign->text, NULL, &out->sign->wording);
     }
+    reported_sign_prefer(t, out);
+    symptom_name(&r, status, text);
     free(text);
     sources_fini(&r.sources);
-    reported_sign_prefer(t, out);
     summarize(out);
 }
 
@@ -116,6 +117,7 @@ void symptom_read_hang(const struct runner_test *t, const char *output, struct s
     *out = (struct symptom){0};
     if (dump)
         go_crash_read(&r, t->name, dump);
+    symptom_name(&r, 0, NULL);
     sources_fini(&r.sources);
     summarize(out);
     text_copy(SYMPTOM_HANG, out->text, sizeof out->text);

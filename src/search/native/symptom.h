@@ -9,6 +9,7 @@
 
 #define SYMPTOM_SIGNS 6
 #define SYMPTOM_HANG "it did not end"
+#define SYMPTOM_FINGERPRINT 40 /* bytes */
 #define WORD_SET_MOST 48
 
 enum symptom_match {
@@ -64,6 +65,9 @@ struct symptom {
     struct sign sign[SYMPTOM_SIGNS]; /* A run has one. A report has one for each way in which the test failed. */
     size_t signs;
     char check[160]; /* see symptom_check */
+
+    char fingerprint[SYMPTOM_FINGERPRINT]; /* of the output, and not of a run; "" for a report */
+    char aliases[4 * SYMPTOM_FINGERPRINT]; /* that a run with this output may have instead, with blanks between */
 };
 
 /* Reads the output of a native run that failed. If subtests failed in several ways, the reported way is preferred. */

@@ -32,6 +32,11 @@ void go_race_read(struct reading *r, const char *output);
 void go_leak_read(struct reading *r, const char *test, const char *message);
 void other_signs_read(struct reading *r, const char *output);
 
+/* ---- symptom_name.c ---- */
+
+/* Sets the fingerprint for the first sign. `output` is NULL if the test has hung. */
+void symptom_name(struct reading *r, int status, const char *output);
+
 /* ---- symptom_words.c ---- */
 
 /* `source` is the text of the file that has the check, or NULL. */

@@ -2,7 +2,7 @@
 
 #include "util/text.h"
 
-static bool is_same_kind(const struct tally_kind *a, const struct tally_kind *b)
+static bool is_similar(const struct tally_kind *a, const struct tally_kind *b)
 {
     if (match_is_sure(a->match) || match_is_sure(b->match))
         return match_is_sure(a->match) == match_is_sure(b->match);
@@ -12,15 +12,22 @@ static bool is_same_kind(const struct tally_kind *a, const struct tally_kind *b)
 static void kind_add(struct tally *t, const struct tally_kind *more)
 {
     struct tally_kind *least = t->kind;
+    struct tally_kind *similar = NULL;
     for (struct tally_kind *k = t->kind; k < t->kind + t->kinds; k++) {
-        if (is_same_kind(k, more)) {
+        const bool has_name = match_is_sure(k->match) || text_is(k->symptom.fingerprint, more->symptom.fingerprint);
+        if (is_similar(k, more) && has_name) {
             k->runs += more->runs;
             return;
         }
+        similar = is_similar(k, more) ? k : similar;
         least = k->match <= least->match ? k : least;
     }
+
+    t->has_more |= t->kinds == TALLY_KINDS;
     if (t->kinds < TALLY_KINDS)
         t->kind[t->kinds++] = *more;
+    else if (similar)
+        similar->runs += more->runs;
     else if (more->match > least->match)
         *least = *more;
 }
@@ -32,6 +39,7 @@ void tally_count(struct tally *t, const struct symptom *seen, const struct sympt
 
 void tally_join(struct tally *t, const struct tally *more)
 {
+    t->has_more |= more->has_more;
     for (size_t i = 0; i < more->kinds; i++)
         kind_add(t, &more->kind[i]);
 }

@@ -17,6 +17,7 @@ struct tally_kind {
 struct tally {
     struct tally_kind kind[TALLY_KINDS];
     size_t kinds;
+    bool has_more; /* A failure had a fingerprint for which there was no room. */
 };
 
 static inline bool match_is_sure(enum symptom_match match)
