@@ -453,7 +453,7 @@ static void lines_note(struct verdict *v, struct store *s)
     if (lines.is_unfit && warning)
         verdict_gap_set(v, GAP_PROBE_FILE, warning[0]);
     else if (has_missed_nodes && !v->model->nodes)
-        verdict_gap_set(v, GAP_NODES_MISSED, WATCH_IN_VAIN);
+        verdict_gap_set(v, GAP_WATCH_IN_VAIN, WATCH_IN_VAIN);
     else if (lines.has_gaps && v->model->nodes)
         verdict_gap_add(v, GAP_STATE_LINES, "some state lines were unreadable, so DRD missed what the nodes did then");
     else if (warning && !lines.has_facts && !v->model->nodes)

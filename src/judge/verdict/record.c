@@ -76,7 +76,8 @@ bool verdict_has_error(const struct verdict *v)
 
 const char *verdict_problem(const struct verdict *v)
 {
-    static const enum gap_kind kinds[] = {GAP_PROBE_FILE, GAP_STATE_LINES, GAP_NODES_MISSED, GAP_MARKS_LEFT_OUT};
+    static const enum gap_kind kinds[] = {GAP_PROBE_FILE, GAP_STATE_LINES, GAP_WATCH_IN_VAIN, GAP_NODES_MISSED,
+                                          GAP_MARKS_LEFT_OUT};
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         if (verdict_gap(v, kinds[i]))
             return verdict_gap(v, kinds[i]);
