@@ -59,6 +59,7 @@ wait $! || status=$?
 [ $status = 130 ] || wrong "status $status after Ctrl-C"
 has '^1 test did not fail in'
 has '^The search was interrupted'
+has '^STOPPED '
 [ -z "$(find ../kept -name 'catch-*')" ] || wrong "left its scratch directory"
 expect 125 "$drd" catch --runs 5 -- ./no-such-program
 has '^UNCHECKED .*no-such-program'

@@ -48,14 +48,18 @@ expect 1 "$drd" catch -j 1 --runs 30 -- go test -run Silent
 has 'did not finish'
 has '^3  *TestSilent  *fails after a pause of'
 
-# A failure that only native runs show has a rate, but no run and no fingerprint.
+# A failure that only native runs show has a rate, and a fingerprint, but no run.
 expect 1 "$drd" catch --runs 1 -- go test -run Outside
 has '^2  *TestOutside  *fails in [67] of 10 native runs, without DRD'
 has 'queue_test.go:[0-9]*: the broker is away'
 rm "$TMPDIR/outside.count"
 : >known.txt
+expect 1 "$drd" catch --runs 1 --known known.txt --json -- go test -run Outside
+holds '.findings[0] | .rank == 2 and .run == null and .counts'
+rm "$TMPDIR/outside.count"
+jq -r '.findings[0].known_lines[]' out >known.txt
 expect 0 "$drd" catch --runs 1 --known known.txt --json -- go test -run Outside
-holds '.findings[0] | .rank == 2 and .run == null and (.counts | not)'
+outcomes TestOutside=known
 rm "$TMPDIR/outside.count"
 
 # Simulated runs do not see what the real ones write meanwhile.

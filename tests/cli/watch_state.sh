@@ -133,9 +133,12 @@ expect 0 env FLAG=-S "$drd" simulate --seed 1 --watch-state -o bare.drd -- sh te
 expect 125 "$drd" triage bare.drd
 says 'could not load its hook into n[123]; start Python without -S'
 expect 0 "$drd" simulate --watch-state -o other.drd -- /usr/bin/python3 -c 'print(1)'
-expect 0 "$drd" triage other.drd
+expect 125 "$drd" triage other.drd
 expect 2 "$drd" explain other.drd
 says 'watch-state found no object'
+expect 125 "$drd" explore --runs 1 --watch-state -- /usr/bin/python3 -c 'print(1)'
+expect 125 "$drd" catch -j 1 --runs 1 --watch-state -- /usr/bin/python3 -c 'print(1)'
+says 'UNCHECKED .*watch-state found no object'
 
 # Nodes in one process, and a restart with a new object. The term that the old object had only heard of may be lost.
 cat >inside.py <<'END'

@@ -57,6 +57,7 @@ static void unselected_add(struct catch *c, const struct failed_tests *failed)
 void catch_init(struct catch *c, const struct catch_options *o, const struct runner_tests *tests)
 {
     *c = (struct catch){.options = *o, .runner = tests->runner};
+    c->options.search.setting.excuses_no_nodes = true;
     if (!tests->count)
         return;
     const size_t stride = o->shards ? o->shards : 1;

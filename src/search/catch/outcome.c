@@ -58,7 +58,7 @@ static enum catch_outcome outcome_without_failure(const struct catch_test *t)
         return CATCH_NOT_CHECKED;
     if (t->is_skipped)
         return CATCH_SKIPPED;
-    if (t->raft_seen.has_unfit_file)
+    if (t->raft_seen.has_unfit_file || explore_watch_is_in_vain(&t->raft_seen))
         return CATCH_NOT_CHECKED;
     if (catch_passes(t) && !is_mostly_unchecked(t) && !catch_lacks_native_end(t))
         return CATCH_PASSED;
@@ -98,7 +98,8 @@ size_t catch_new(const struct catch *c)
 static bool has_only_failed(const struct catch *c, size_t test)
 {
     const struct catch_test *t = &c->test[test];
-    const bool can_pass = t->native.passes || t->natives.passes_in_order || catch_has_faults(c);
+    const bool has_passed = t->native.passes || (catch_passes(t) && !is_mostly_unchecked(t));
+    const bool can_pass = has_passed || t->natives.passes_in_order || catch_has_faults(c);
     return catch_runs(t) && !can_pass && catch_outcome(c, test) == CATCH_NOT_CHECKED;
 }
 
@@ -119,11 +120,16 @@ int catch_exit(const struct catch *c)
         return DRD_EXIT_DIFFERS;
     if (c->stopped_by)
         return 128 + c->stopped_by;
+
+    struct raft_seen seen = {0};
     for (size_t i = 0; i < c->tests; i++) {
         const struct catch_test *t = &c->test[i];
+        raft_seen_add(&seen, &t->raft_seen);
         if (has_only_failed(c, i) || t->raft_seen.has_unfit_file || t->error)
             return DRD_EXIT_CANNOT;
     }
+    if (explore_watch_is_in_vain(&seen))
+        return DRD_EXIT_CANNOT;
 
     /* The other shards may have all the tests that can run. */
     size_t excused = 0;

@@ -90,6 +90,7 @@ void recording_run(const struct catch *c, const struct job *job, const volatile 
         return;
     }
 
+    explore_nodeless_excuse(&out->result);
     const enum run_outcome outcome = run_outcome_of(out->result.kind);
     out->unchecked = outcome == RUN_UNCHECKED;
     out->tally.runs = !out->unchecked;

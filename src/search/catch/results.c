@@ -673,6 +673,8 @@ void results_close(struct catch *c)
                                    t->natives.passes_in_order, t->natives.passes_in_order));
             continue;
         }
+        if (explore_watch_is_in_vain(&t->raft_seen))
+            note_set(t, t->raft_seen.problem);
         unended_note(c, t);
         native_findings_add(c, i);
         if (catch_runs(t) && catch_outcome(c, i) == CATCH_NOT_RUN)

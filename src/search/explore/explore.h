@@ -60,6 +60,7 @@ struct explore_setting {
     struct triage_question question; /* all zeros: there is none */
     const char *overlay;     /* as simulate_options.overlay */
     bool omits_loader;       /* Most runs are deleted. explore_run_keep gives the loader to the others. */
+    bool excuses_no_nodes;   /* Each result goes through explore_nodeless_excuse. */
     bool is_confined;        /* a run from elsewhere has chosen the command */
     unsigned checks;         /* as in a try */
     /* May be NULL. A worker calls it with a failure's fingerprint as it is before the replays for the moment and the waits.
@@ -153,6 +154,15 @@ static inline bool explore_has_error(const struct explore_outcome *o)
 {
     return o->result.has_error && !o->stopped;
 }
+
+static inline bool explore_watch_is_in_vain(const struct raft_seen *seen)
+{
+    return seen->is_watched && !seen->reach.nodes && *seen->problem;
+}
+
+/* A test without nodes can still be flaky, and a search learns from the runs in which the test's own checks hold. So
+ * such a run becomes healthy. The caller must not report the test as passed. */
+void explore_nodeless_excuse(struct triage_result *r);
 
 /* The number of a broken rule and of the node that broke it. */
 struct raft_break;

@@ -456,6 +456,12 @@ static uint64_t openings_after(const struct explore_setting *s, const struct exp
     return t->tactic ? t->aimed_at : UINT64_MAX;
 }
 
+void explore_nodeless_excuse(struct triage_result *r)
+{
+    if (r->kind == TRIAGE_BROKEN && !r->has_error && explore_watch_is_in_vain(&r->raft_seen))
+        r->kind = TRIAGE_HEALTHY;
+}
+
 /* Only the project's own probe file, or a guess, can check any other Raft. */
 static bool has_only_library(struct store *run)
 {
@@ -489,6 +495,8 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
                                        takes_shortcut ? look_is_familiar : NULL,
                                        out->is_ready && s->faults ? look_step : NULL, t->skips, s->question, &out->answer};
     triage_judge_store(run, l.coverage ? &watch : NULL, &out->result);
+    if (s->excuses_no_nodes)
+        explore_nodeless_excuse(&out->result);
     coverage_destroy(l.coverage);
     out->reached = l.reach.goals;
     out->deeds = l.deeds.deeds;
