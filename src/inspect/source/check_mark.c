@@ -224,7 +224,7 @@ bool check_needs_mark(const struct store_process *process, size_t count, const s
 
 /* The fingerprint of such an item would have the name of its function. A test's own check keeps that name: tests
  * often have equal checks, and the test's name already says which one failed. */
-static bool needs_statement(const struct failure_item *item)
+bool check_needs_statement(const struct failure_item *item)
 {
     if (!item->line || !*item->function || item->race || failure_is_go_timeout(item))
         return false;
@@ -261,7 +261,7 @@ bool check_marks_read(struct failure *f, struct store *s, const struct store_pro
             if (!is_final)
                 mark_read(s, process, count, item);
         }
-        if (needs_statement(item)) {
+        if (check_needs_statement(item)) {
             item->statement = (struct statement_mark){stored_mark(stored, item, '+'), stored_mark(stored, item, '#')};
             if (!is_final)
                 statement_take(s, store_process_find(process, count, item->process), item);

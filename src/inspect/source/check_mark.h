@@ -11,6 +11,7 @@ uint32_t check_mark(const char *path, const char *text, unsigned line);
 uint32_t check_mark_former(const char *text, unsigned line);
 
 bool check_needs_mark(const struct store_process *process, size_t count, const struct failure_item *item);
+bool check_needs_statement(const struct failure_item *item);
 /* Sets the mark and the statement of each item that needs them. The run's stored marks come first, and a finished
  * recording gets no others. True if marks were read from this machine's files, and so should be stored. */
 bool check_marks_read(struct failure *f, struct store *s, const struct store_process *process, size_t count);

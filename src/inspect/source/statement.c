@@ -180,6 +180,12 @@ static bool file_find(struct store *s, const struct store_process *p, const stru
     return !l.is_ambiguous && source_find(s, p->number, &l.place, path) == SOURCE_AS_RECORDED;
 }
 
+uint32_t statement_shape(const char *path, const char *text, unsigned line)
+{
+    const struct line_hashes h = line_hash(syntax_language_of(path), source_line(text, line) ?: "");
+    return h.text ? (uint32_t)h.shape | 1 : 0;
+}
+
 struct statement_mark statement_read(struct store *s, const struct store_process *p, const struct replay_frame *place)
 {
     char path[PATH_MAX];

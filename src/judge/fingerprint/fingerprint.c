@@ -487,8 +487,14 @@ void fingerprint_of_output(const struct fingerprint_output *o, struct verdict_fi
     c->failure = *o->failure;
     c->failure.command.process = 0; /* Nobody saw what it waited for. */
     c->exit_status = o->status;
-    name_with_aliases(name_check, (struct subject){c, &run, o->item, o->command, .has_timed_out = o->has_hung}, out,
-                      aliases);
+    c->item = o->item;
+    const struct subject n = {c, &run, o->item, o->command, .has_timed_out = o->has_hung};
+    name_with_aliases(name_check, n, &c->verdict.fingerprint, c->aliases);
+    name_after_statement(name_check, n, &c->verdict.fingerprint, c->aliases, c->weak_aliases);
+    c->failure.endings.status = &(int){SIGABRT}; /* of the writer, if the message is glibc's */
+    fingerprint_libc_assertion(c, &run);
+    *out = c->verdict.fingerprint;
+    text_copy(c->aliases, aliases, FINGERPRINT_ALIASES);
     free(writer.exe);
     free(c);
 }

@@ -232,11 +232,6 @@ static void search_in_batch(const struct catch *c, const struct job *job, struct
 
 /* ---- real runs ---- */
 
-static void record(const struct catch *c, const struct job *job, struct job_result *out)
-{
-    recording_run(c, job, &stop, out);
-}
-
 static void overload(const struct catch *c, const struct job *job, struct job_result *out)
 {
     processors_take(c, job);
@@ -384,11 +379,11 @@ static void stop_now(int signal)
 void job_run(const struct catch *c, const struct job *job, struct job_result *out)
 {
     static void (*const work[])(const struct catch *, const struct job *, struct job_result *) = {
-        [JOB_SIMULATE] = simulate,     [JOB_RECORD] = record,       [JOB_NATIVE] = run_natively,
-        [JOB_CONFIRM] = run_natively,  [JOB_WEIGH] = weigh,         [JOB_CONTROL] = simulate,
-        [JOB_SHRINK] = shrink_run,     [JOB_KEEP] = keeping_finish, [JOB_STRESS] = stress,
-        [JOB_ORDER] = run_with_others, [JOB_PATCH] = patch,         [JOB_BATCH] = search_in_batch,
-        [JOB_SHOW] = keeping_show,     [JOB_OVERLOAD] = overload,   [JOB_COMPARE] = run_natively,
+        [JOB_SIMULATE] = simulate,     [JOB_RECORD] = recording_run, [JOB_NATIVE] = run_natively,
+        [JOB_CONFIRM] = run_natively,  [JOB_WEIGH] = weigh,          [JOB_CONTROL] = simulate,
+        [JOB_SHRINK] = shrink_run,     [JOB_KEEP] = keeping_finish,  [JOB_STRESS] = stress,
+        [JOB_ORDER] = run_with_others, [JOB_PATCH] = patch,          [JOB_BATCH] = search_in_batch,
+        [JOB_SHOW] = keeping_show,     [JOB_OVERLOAD] = overload,    [JOB_COMPARE] = run_natively,
     };
     char directory[PATH_MAX];
     job_path(c, job->test, "", directory);

@@ -142,7 +142,8 @@ void natives_add(struct catch_test *to, const struct catch_natives *more); /* af
 
 /* ---- recordings.c ---- */
 
-void recording_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out);
+/* A run with an error stays at job_found_path. Only the caller knows whether it stopped the recording itself. */
+void recording_run(const struct catch *c, const struct job *job, struct job_result *out);
 void overload_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out);
 
 /* ---- ways.c ---- */

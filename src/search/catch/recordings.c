@@ -63,7 +63,7 @@ static struct recorder_options options_of(const struct catch *c, const struct ca
     return o;
 }
 
-void recording_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out)
+void recording_run(const struct catch *c, const struct job *job, struct job_result *out)
 {
     const struct catch_test *t = &c->test[job->test];
     char path[PATH_MAX];
@@ -73,8 +73,6 @@ void recording_run(const struct catch *c, const struct job *job, const volatile 
     job_found_path(c, job, path);
     job_path(c, job->test, JOB_PASSED, passed);
     const bool is_made = recording_make(t->runner, options_of(c, t, path), &result, &e);
-    if (*stop)
-        return;
     out->is_left_out = is_made && runner_test_was_left_out(t->runner, path, &out->end);
     if (!is_made || (!out->is_left_out && !job_has_run_tests(c, path, &e))) {
         out->unchecked = 1;
@@ -83,8 +81,6 @@ void recording_run(const struct catch *c, const struct job *job, const volatile 
     }
 
     job_judge(c, path, &out->result); /* A test that was cut off looks like one that was left out. */
-    if (out->result.has_error && !*stop)
-        job_error_keep(t, out->result.note, path, out);
     if (out->is_left_out) {
         out->unchecked = 1;
         return;
@@ -101,7 +97,7 @@ void recording_run(const struct catch *c, const struct job *job, const volatile 
         text_copy(out->result.note, out->note, sizeof out->note);
     if (out->tally.passes && !out->has_failure && access(passed, F_OK))
         rename(path, passed);
-    else if (!out->has_failure)
+    else if (!out->has_failure && !out->result.has_error)
         unlink(path);
 }
 

@@ -584,6 +584,11 @@ static void first_failure_announce(struct catch *c, size_t test)
 bool results_take(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e)
 {
     bool is_taken = true;
+    if (job->kind == JOB_RECORD && r->result.has_error) {
+        char path[PATH_MAX];
+        job_found_path(c, job, path);
+        job_error_keep(&c->test[job->test], r->result.note, path, r);
+    }
     error_take(&c->test[job->test], r->error);
     if (job->kind == JOB_NATIVE)
         natives_take(&c->test[job->test], r);

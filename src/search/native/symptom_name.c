@@ -6,6 +6,7 @@
 
 #include "fingerprint/fingerprint.h"
 #include "source/check_mark.h"
+#include "source/statement.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -38,12 +39,14 @@ static struct failure_item item_of(const struct failure *f, const struct sign *s
     return item;
 }
 
-/* Without its mark, such a check would be named by its line, and get another fingerprint after each edit. */
+/* A check is named after its source text as in a run, so that it keeps its fingerprint when it moves. */
 static void mark_set(struct reading *r, struct failure_item *item)
 {
-    const struct source_file *source = check_needs_mark(NULL, 0, item) ? sources_open(&r->sources, item->file) : NULL;
-    if (source)
+    const struct source_file *source = item->line ? sources_open(&r->sources, item->file) : NULL;
+    if (source && check_needs_mark(NULL, 0, item))
         item->mark = check_mark(item->file, source->text, item->line);
+    if (source && check_needs_statement(item))
+        item->statement.shape = statement_shape(item->file, source->text, item->line);
 }
 
 void symptom_name(struct reading *r, int status, const char *output)

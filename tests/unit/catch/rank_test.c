@@ -9,7 +9,8 @@
 static struct catch catch_of_one_test(void)
 {
     struct catch c = {0};
-    *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.simulated = {8, 7, 1, 1}, .native = {10, 10, 1, 1}};
+    static const struct runner_test test = {.name = "TestA"};
+    *ARRAY_ADD(c.test, c.tests) = (struct catch_test){&test, .simulated = {8, 7, 1, 1}, .native = {10, 10, 1, 1}};
     return c;
 }
 
@@ -79,6 +80,45 @@ static void another_native_failure_is_a_finding_of_its_own(void **state)
     assert_int_equal(c.failures, 2);
     assert_true(c.failure[1].is_native && catch_is_before(&c, &c.failure[1], &c.failure[0]));
     catch_fini(&c);
+}
+
+static void native_output_add(struct catch *c, const char *fingerprint)
+{
+    struct symptom seen = {.place = "a_test.go:7"};
+    text_copy(fingerprint, seen.fingerprint, sizeof seen.fingerprint);
+    tally_count(&c->test->natives.failed, &seen, NULL);
+    c->test->native.passes--;
+}
+
+static void a_known_failure_covers_only_the_outputs_of_its_runs(void **state)
+{
+    (void)state;
+    struct catch c = catch_of_one_test();
+    struct catch_failure *f = failure_add(&c, PAUSE_SHORT, "a_test.go:7");
+    f->is_known = true;
+    known_outputs_add(&c.test->known_outputs, f->result.fingerprint, "4:000001-CHECK");
+    native_output_add(&c, "4:000001-CHECK");
+    native_output_add(&c, "4:000002-CHECK");
+    results_close(&c);
+    assert_int_equal(c.failures, 2);
+    assert_string_equal(c.failure[1].result.fingerprint, "4:000002-CHECK");
+    assert_true(catch_counts(&c, &c.failure[1]));
+    catch_fini(&c);
+}
+
+static void a_native_run_that_was_cut_short_is_no_pass_and_no_error(void **state)
+{
+    (void)state;
+    for (int is_overdue = 0; is_overdue < 2; is_overdue++) {
+        struct catch c = {0};
+        *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.simulated = {8, 8}, .native = {1, 1}};
+        *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.simulated = {8, 8}};
+        natives_add(&c.test[1], &(struct catch_natives){.waited = 4, .is_overdue = is_overdue});
+        results_close(&c);
+        assert_int_equal(catch_outcome(&c, 1), CATCH_NOT_CHECKED);
+        assert_int_equal(catch_exit(&c), is_overdue ? DRD_EXIT_CANNOT : DRD_EXIT_OK);
+        catch_fini(&c);
+    }
 }
 
 static void a_crash_that_only_drd_shows_is_no_finding(void **state)
@@ -202,6 +242,8 @@ int main(void)
         cmocka_unit_test(a_missed_deadline_rises_only_by_its_own_line),
         cmocka_unit_test(only_counts_show_that_a_failure_is_frequent),
         cmocka_unit_test(another_native_failure_is_a_finding_of_its_own),
+        cmocka_unit_test(a_known_failure_covers_only_the_outputs_of_its_runs),
+        cmocka_unit_test(a_native_run_that_was_cut_short_is_no_pass_and_no_error),
         cmocka_unit_test(a_crash_that_only_drd_shows_is_no_finding),
         cmocka_unit_test(a_stopped_native_run_has_hung_if_a_later_one_is_quick),
         cmocka_unit_test(a_deadline_that_the_cost_of_work_outlasts_is_no_finding),
