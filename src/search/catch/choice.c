@@ -272,14 +272,19 @@ static bool mostly_waits(const struct catch_test *t)
     return t->native.seconds > 0 ? 2 * t->native.processor < t->native.seconds : !t->skips_simulator || t->searched;
 }
 
-/* A failure that counts needs no answer about a native hang. */
-static bool awaits_native_end(const struct catch *c, const struct catch_test *t)
+/* A test with such a failure cannot pass, so nobody needs to wait for a run that may hang. */
+static bool has_failure_to_count(const struct catch *c, const struct catch_test *t)
 {
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
         if (&c->test[f->test] == t && (f->stage < CATCH_RANKED ? !f->is_known : catch_counts(c, f)))
-            return false;
+            return true;
     }
-    return catch_passes(t) && !t->native.runs;
+    return false;
+}
+
+static bool awaits_native_end(const struct catch *c, const struct catch_test *t)
+{
+    return catch_passes(t) && !t->native.runs && !has_failure_to_count(c, t);
 }
 
 /* Until a native run has passed, only the passes under DRD tell a slow one from one that hangs. It must not block the
@@ -467,8 +472,9 @@ static bool search_choose(const struct catch *c, const struct job_room *room, st
         job->runs = job->kind == JOB_SIMULATE ? slice_runs(c, t, job->width) : 1;
         job->seconds = (uint64_t)patience_of(c, t, t->overruns);
         job->patience = run_patience(c, t);
-        /* Until a run has passed, nothing stops a recording that hangs. That must not delay a failure that is known. */
-        if (job->kind == JOB_RECORD && has_failed(c, t) && !catch_passes(t) && !t->native.passes)
+        /* A recording that hangs must not delay a failure. Until a run has passed, it has no limit of its own. */
+        const bool may_wait = catch_real_limit(t, 1) > 0 && !has_failure_to_count(c, t);
+        if (job->kind == JOB_RECORD && has_failed(c, t) && !may_wait)
             job->seconds = (uint64_t)least((double)job->seconds, native_patience(c, t) * (t->overruns + 1));
     }
     return true;

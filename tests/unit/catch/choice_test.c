@@ -147,6 +147,8 @@ static void a_native_run_that_may_hang_is_soon_stopped(void **state)
     c.options = (struct catch_options){.runs = 4, .jobs = 1};
     test[0].natives.is_over = false;
     test[0].is_over = true;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_NATIVE && job.seconds == 62);
+    test[0].simulated.passes = 0; /* Now nothing tells how long a run should take. */
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_NATIVE && job.seconds == 20);
     test[0].natives.overruns = 1;
     assert_false(job_choose(&c, &all_free, &job));

@@ -15,8 +15,10 @@ static struct catch catch_of_report(uint64_t runs)
 {
     struct catch c = {.options = {.seconds = 60, .jobs = 1, .are_flaky = true}};
     struct catch_target *target = xcalloc(1, sizeof *target);
+    static const struct runner_test test = {.name = "TestA"};
     target->has_symptom = true;
-    *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.simulated = {runs, runs, 1, 1},
+    *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.runner = &test,
+                                                      .simulated = {runs, runs, 1, 1},
                                                       .searched = runs,
                                                       .native = {10, 10, 1, 1},
                                                       .natives = {.slowest = 0.1, .is_over = true},
