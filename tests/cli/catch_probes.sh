@@ -1,5 +1,5 @@
 #!/bin/sh
-# A search guesses its probe file from a short part of a run, and a timed catch probes every run.
+# A search guesses its probe file from a short part of a run, and probes every run of a project's own Raft.
 #   catch_probes.sh BUILD SCRATCH
 # long: it builds Go tests, and searches them
 # needs: go
@@ -48,7 +48,14 @@ timed() {
 timed -- go test -run TestWrites
 holds '.tests[0] | .outcome == "passed" and .unchecked == 0 and .raft.commits and .simulated.processor_ns > 0'
 
-# Only probes see this broken rule, so no run passes without the warning.
+# A workload's runs are sampled only if its Raft is a known library.
+expect 0 env DRD_STORE="$scratch/all" "$drd" explore -j 1 --runs 3 --keep always -- \
+    sh -c 'echo DRD ready; ./ledger.test -test.run TestWrites'
+for run in "$scratch"/all/runs/*; do
+    guess_of "$run" >/dev/null || wrong "$run was not probed"
+done
+
+# Only probes see this broken rule.
 export BUG=cut
 timed -- go test -run 'TestDuplicate$'
 holds '(.warnings | length) == 1'
