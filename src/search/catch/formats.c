@@ -65,6 +65,7 @@ static void json_native_failures(struct json_writer *j, const struct catch_nativ
         jw_object(j);
         jw_put_text(j, "text", natives->failed.kind[i].symptom.text);
         jw_put_text(j, "place", natives->failed.kind[i].symptom.place);
+        jw_put_string(j, "fingerprint", natives->failed.kind[i].symptom.fingerprint);
         jw_end(j);
     }
     jw_end(j);
@@ -97,11 +98,11 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     json_tally(j, "overloaded", &t->overloaded);
     json_tally(j, "native", &t->native);
     jw_put_uint(j, "unchecked", catch_unchecked(t));
-    jw_put_uint(j, "unprobed", t->probing.unprobed);
+    jw_put_uint(j, "unprobed", 0); /* Scripts may read it. */
     json_native_failures(j, &t->natives);
     json_seen(j, c, index);
     target_json(c, index, j);
-    jw_put_string(j, "note", t->note);
+    jw_put_string(j, "note", t->error ?: t->note);
     jw_put_bool(j, "no_project_lines", t->project_lines == PROJECT_LINES_NONE);
     jw_put_string(j, "repeats", t->repeats ? c->failure[t->repeats - 1].result.fingerprint : NULL);
     if (catch_is_of_service(c))
@@ -202,6 +203,7 @@ static void json_finding(struct json_writer *j, const struct catch *c, const str
     if (f->pause.count)
         jw_put_uint(j, "pause_ns", f->pause.ns);
     jw_put_text(j, "fingerprint", f->result.fingerprint);
+    json_known_lines(j, f);
     jw_put_text(j, "run", f->run.id);
     jw_end(j);
     free(words);
@@ -256,6 +258,10 @@ static const char *skip_reason(const struct catch *c, size_t test)
                                                        [CATCH_SIMULATOR_ONLY] = "fails only under DRD",
                                                        [CATCH_NOT_RUN] = "not run within the time limit"};
     const enum catch_outcome outcome = catch_outcome(c, test);
+    if (c->test[test].error)
+        return NULL;
+    if (outcome == CATCH_PASSED && c->stopped_by)
+        return "the search was interrupted";
     return outcome == CATCH_NOT_CHECKED || outcome == CATCH_SKIPPED ? c->test[test].note : reason[outcome];
 }
 
@@ -310,19 +316,11 @@ static void junit_finding(const struct catch *c, const struct catch_failure *f, 
 
 static void junit_gaps(const struct catch_test *t, FILE *out)
 {
-    char *text = NULL;
-    size_t size;
-    FILE *lines = xopen_memstream(&text, &size);
-    const bool has_unchecked = catch_unchecked(t) && !t->is_skipped;
-    if (has_unchecked)
-        fprintf(lines, "%" PRIu64 " of %" PRIu64 " runs could not be checked: %s", catch_unchecked(t),
-                catch_unchecked(t) + catch_runs(t), t->note ?: "no reason is known");
-    if (t->probing.unprobed)
-        fprintf(lines, "%s%" PRIu64 " of %" PRIu64 " passing runs were left unprobed, to save time",
-                has_unchecked ? "\n" : "", t->probing.unprobed, catch_passes(t));
-    fclose(lines);
-    if (size)
-        junit_element("system-out", NULL, NULL, text, out);
+    if (!catch_unchecked(t) || t->is_skipped)
+        return;
+    char *text = xasprintf("%" PRIu64 " of %" PRIu64 " runs could not be checked: %s", catch_unchecked(t),
+                           catch_unchecked(t) + catch_runs(t), t->note ?: "no reason is known");
+    junit_element("system-out", NULL, NULL, text, out);
     free(text);
 }
 
@@ -340,6 +338,8 @@ static void junit_case(const struct catch *c, size_t test, FILE *out)
     }
     if (skip_reason(c, test))
         junit_skip(c, test, out);
+    if (t->error)
+        junit_element("error", NULL, t->error, NULL, out);
     junit_gaps(t, out);
     fputs(JUNIT_CASE_END, out);
 }
@@ -348,16 +348,18 @@ void catch_junit(const struct catch *c, FILE *out)
 {
     size_t skipped = 0;
     size_t failed = 0;
+    size_t errors = 0;
     for (size_t i = 0; i < c->tests; i++) {
         skipped += skip_reason(c, i) != NULL;
+        errors += c->test[i].error != NULL;
         for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
             failed += is_junit_failure(c, f, i);
     }
     fputs(JUNIT_DECLARATION "<testsuites name=\"drd catch\">\n", out);
     fprintf(
         out,
-        "<testsuite name=\"drd catch\" tests=\"%zu\" failures=\"%zu\" errors=\"0\" skipped=\"%zu\" time=\"%.3f\">\n",
-        c->tests, failed, skipped, c->seconds);
+        "<testsuite name=\"drd catch\" tests=\"%zu\" failures=\"%zu\" errors=\"%zu\" skipped=\"%zu\" time=\"%.3f\">\n",
+        c->tests, failed, errors, skipped, c->seconds);
     for (size_t i = 0; i < c->tests; i++)
         junit_case(c, i, out);
     fputs(JUNIT_END, out);

@@ -6,6 +6,9 @@
 
 #define CATCH_CONTROL_RUNS 8
 #define CATCH_COMPARE_SECONDS 10 /* after which no further native run delays the weighing of a failure */
+/* Margins for catch_real_limit, before a native run has passed. It may do work that DRD refuses, or wait for a disk. */
+#define CATCH_OVERDUE_MARGIN 3
+#define CATCH_HANG_MARGIN 60
 #define CATCH_SWEEP_RUNS 96 /* simulated runs within which the random delays and the sweep make most of their finds */
 
 /* The kinds from JOB_CONFIRM on work on a failure. */
@@ -55,9 +58,8 @@ struct job_result {
     bool is_done;
     volatile bool is_idle; /* The job only waits from now on, and needs no slot. */
     struct catch_tally tally;
-    struct catch_probing probing;
-    uint64_t unchecked; /* runs */
-    bool has_error;     /* as in struct triage_result */
+    uint64_t unchecked;      /* runs */
+    char error[CATCH_ERROR]; /* as in a test; may be "" */
     uint64_t world;
     uint64_t new_states;
     bool lacks_cluster;
@@ -80,6 +82,7 @@ struct job_result {
     bool is_left_out; /* The test skipped itself or was not found, as `end` says. */
     struct test_end end;
     struct catch_natives natives;
+    struct catch_outputs known_outputs;
     struct batch_result trials;
     char unconfirmed[512];
     struct stress stress;
@@ -98,6 +101,11 @@ struct job_result {
 #define JOB_PASSED "passed.run"
 void job_path(const struct catch *c, size_t test, const char *name, char out[PATH_MAX]);
 void job_found_path(const struct catch *c, const struct job *job, char out[PATH_MAX]);
+
+/* Notes the test's first error, and moves its run to the store. The run need not exist. */
+void job_error_keep(const struct catch_test *t, const char *why, const char *run, struct job_result *out);
+/* Fills the result of a job whose worker has crashed. */
+void job_crash_note(const struct catch *c, const struct job *job, const struct worker_end *end, struct job_result *out);
 
 void job_judge(const struct catch *c, const char *run, struct triage_result *out);
 bool job_has_run_tests(const struct catch *c, const char *run, struct drd_error *e);
@@ -134,6 +142,7 @@ void natives_add(struct catch_test *to, const struct catch_natives *more); /* af
 
 /* ---- recordings.c ---- */
 
+/* A run with an error stays at job_found_path. Only the caller knows whether it stopped the recording itself. */
 void recording_run(const struct catch *c, const struct job *job, struct job_result *out);
 void overload_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out);
 
@@ -146,11 +155,6 @@ unsigned ways_lacking_runs(const struct catch *c, const struct catch_test *t, en
 bool way_is_due(const struct catch *c, const struct catch_test *t, enum catch_way way, double cost);
 /* The real machine takes one job at a time. The way with the least use goes next. */
 double way_machine_use(const struct catch *c, const struct catch_test *t, enum catch_way way);
-
-/* ---- sampling.c ---- */
-
-/* Whether only one in SEARCH_PROBED_EVERY of the test's next passing runs is to be probed. */
-bool sampling_is_due(const struct catch *c, const struct catch_test *t);
 
 /* ---- stages.c ---- */
 
@@ -195,6 +199,8 @@ double catch_seconds_after_search(const struct catch *c);
 double catch_seconds_left(const struct catch *c);          /* with those after the search */
 double catch_simulated_length(const struct catch_test *t); /* seconds; 0 unless all simulated runs have passed */
 double catch_real_seconds(const struct catch_test *t);     /* of a run outside the simulator; 0: not known */
+/* Seconds after which a real run has taken far longer than the runs that passed, plus `margin`. 0: none has passed. */
+double catch_real_limit(const struct catch_test *t, unsigned margin);
 /* Whether a failure that has no run is still worth a job of this way, even if the search is over. */
 bool catch_chases(const struct catch *c, const struct catch_test *t, enum catch_way way);
 bool catch_has_open_rank(const struct catch *c); /* Native runs may still show that a failure is frequent. */

@@ -12,13 +12,11 @@
 #include "catch/repetition.h"
 #include "catch/target.h"
 #include "native/isolation.h"
-#include "protocol/probed.h"
 #include "runner/native.h"
 #include "runner/output.h"
 #include "util/map.h"
 #include "util/monotonic.h"
 #include "util/text.h"
-#include "verdict/conclusion.h"
 
 #define HANG_MARGIN 20     /* seconds */
 #define DELAYED_EVERY 4    /* of the recordings for a native failure */
@@ -55,27 +53,14 @@ static bool has_delays(const struct catch *c, const struct catch_test *t)
 static struct recorder_options options_of(const struct catch *c, const struct catch_test *t, const char *path)
 {
     struct recorder_options o = {.output = path, .timeout = 1000 * job_own_limit(t->runner)};
+    const uint64_t limit = (uint64_t)(1000 * catch_real_limit(t, HANG_MARGIN));
     if (has_delays(c, t))
         o.holds = repetition_holds(search_first_seed(&c->options.search) + t->recordings);
     if (t->recorded.passes)
         o.timeout = repetition_timeout(t->slowest, HANG_MARGIN);
+    else if (limit && (!o.timeout || limit < o.timeout))
+        o.timeout = limit;
     return o;
-}
-
-/* The first recording is always probed, because the real machine may show what the simulator does not. */
-static void recording_judge(const struct catch *c, const struct catch_test *t, const char *path, struct job_result *out)
-{
-    const bool spares_probes = sampling_is_due(c, t) && t->recordings % SEARCH_PROBED_EVERY != 0;
-    const struct triage_watch watch = {.known = c->options.search.known,
-                                       .checks = spares_probes ? CONCLUSION_PROBED_IF_FAILED : 0};
-    struct store *run = triage_open(path, &out->result);
-    if (!run)
-        return;
-    triage_judge_store(run, &watch, &out->result);
-    const bool is_probed = store_fact(run, PROBED_FACT, NULL, 0);
-    store_close(run);
-    out->probing.probed = is_probed && run_outcome_of(out->result.kind) == RUN_PASSED;
-    out->probing.unprobed = spares_probes && !is_probed && out->result.kind == TRIAGE_HEALTHY;
 }
 
 void recording_run(const struct catch *c, const struct job *job, struct job_result *out)
@@ -87,19 +72,23 @@ void recording_run(const struct catch *c, const struct job *job, struct job_resu
     struct drd_error e = {0};
     job_found_path(c, job, path);
     job_path(c, job->test, JOB_PASSED, passed);
-    unlink(path);
     const bool is_made = recording_make(t->runner, options_of(c, t, path), &result, &e);
     out->is_left_out = is_made && runner_test_was_left_out(t->runner, path, &out->end);
-    if (!is_made || out->is_left_out || !job_has_run_tests(c, path, &e)) {
+    if (!is_made || (!out->is_left_out && !job_has_run_tests(c, path, &e))) {
         out->unchecked = 1;
         text_copy(e.message, out->note, sizeof out->note);
         return;
     }
 
-    recording_judge(c, t, path, out);
+    job_judge(c, path, &out->result); /* A test that was cut off looks like one that was left out. */
+    if (out->is_left_out) {
+        out->unchecked = 1;
+        return;
+    }
+
+    explore_nodeless_excuse(&out->result);
     const enum run_outcome outcome = run_outcome_of(out->result.kind);
     out->unchecked = outcome == RUN_UNCHECKED;
-    out->has_error = out->result.has_error;
     out->tally.runs = !out->unchecked;
     out->tally.passes = outcome == RUN_PASSED;
     out->has_failure = novelty_read(c, job->test, path, &out->result, out);
@@ -108,7 +97,7 @@ void recording_run(const struct catch *c, const struct job *job, struct job_resu
         text_copy(out->result.note, out->note, sizeof out->note);
     if (out->tally.passes && !out->has_failure && access(passed, F_OK))
         rename(path, passed);
-    else if (!out->has_failure)
+    else if (!out->has_failure && !out->result.has_error)
         unlink(path);
 }
 

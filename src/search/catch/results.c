@@ -42,18 +42,18 @@ static void note_set(struct catch_test *t, const char *note)
     note_take(t, xstrdup(note));
 }
 
+static void error_take(struct catch_test *t, const char *error)
+{
+    if (!t->error && *error)
+        t->error = xstrdup(error);
+}
+
 static void tally_add(struct catch_tally *to, const struct catch_tally *more)
 {
     to->runs += more->runs;
     to->passes += more->passes;
     to->seconds += more->seconds;
     to->processor += more->processor;
-}
-
-static void probing_add(struct catch_probing *to, const struct catch_probing *more)
-{
-    to->probed += more->probed;
-    to->unprobed += more->unprobed;
 }
 
 /* A native run will tell whether DRD is the reason. */
@@ -69,7 +69,6 @@ static void left_out_take(struct catch_test *t, const struct test_end *end)
 static void simulations_take(struct catch_test *t, const struct job_result *r)
 {
     tally_add(&t->simulated, &r->tally);
-    probing_add(&t->probing, &r->probing);
     t->searched += r->tally.runs + r->unchecked;
     t->world += r->world;
     t->is_swept = r->is_swept;
@@ -92,7 +91,6 @@ static void simulations_take(struct catch_test *t, const struct job_result *r)
 static void recording_take(struct catch_test *t, const struct job_result *r)
 {
     tally_add(&t->recorded, &r->tally);
-    probing_add(&t->probing, &r->probing);
     t->recordings += r->tally.runs + r->unchecked;
     if (r->tally.passes && r->tally.seconds > t->slowest)
         t->slowest = r->tally.seconds;
@@ -473,7 +471,7 @@ static bool service_take(const struct catch *c, struct catch_test *t, const stru
     if (t->simulated.runs && c->options.search.lacks_requests && !t->raft_seen.reach.nodes)
         return error_set(e, DRD_EXIT_CANNOT, "%s: " SEARCH_NOTHING_CHECKED, t->runner->name);
     if (!t->simulated.runs && t->note)
-        return error_set(e, DRD_EXIT_CANNOT, "%s: %s", t->runner->name, t->note);
+        return error_set(e, DRD_EXIT_CANNOT, "%s: %s", t->runner->name, t->error ?: t->note);
     return true;
 }
 
@@ -481,7 +479,8 @@ static bool runs_take(struct catch *c, const struct job *job, struct job_result 
 {
     struct catch_test *t = &c->test[job->test];
     raft_seen_add(&t->raft_seen, &r->raft_seen);
-    t->has_error |= r->has_error;
+    for (size_t i = 0; i < r->known_outputs.count; i++)
+        known_outputs_add(&t->known_outputs, r->known_outputs.item[i].run, r->known_outputs.item[i].output);
     if (*r->busy_loop)
         text_copy(r->busy_loop, t->busy_loop, sizeof t->busy_loop);
     t->chases += job->chases * (job->kind == JOB_OVERLOAD ? ROUND_CHASES : 1);
@@ -519,10 +518,33 @@ static struct catch_failure *native_add(struct catch *c, size_t test, const stru
     *f = (struct catch_failure){.test = test,
                                 .stage = CATCH_KEEP,
                                 .is_native = true,
-                                .result.kind = TRIAGE_CHECK,
+                                .is_known = catch_lists_native(c, symptom),
+                                .result.kind = symptom->is_timeout ? TRIAGE_HANG : TRIAGE_CHECK,
                                 .symptom = *symptom,
                                 .match = match};
+    text_copy(symptom->fingerprint, f->result.fingerprint, sizeof f->result.fingerprint);
+    text_copy(symptom->aliases, f->result.aliases, sizeof f->result.aliases);
+    snprintf(f->result.title, sizeof f->result.title, "%.100s, without DRD: %.130s", c->test[test].runner->name,
+             symptom->text);
     return f;
+}
+
+/* Each way in which the test has failed natively needs a finding, or a known one could hide the others. */
+static void native_findings_add(struct catch *c, size_t test)
+{
+    struct catch_test *t = &c->test[test];
+    const struct tally *failed = &t->natives.failed;
+    const struct tally_kind *reported = target_native(t);
+    if (t->natives.passes_in_order)
+        return;
+    if (reported && !target_failure(c, test))
+        native_add(c, test, &reported->symptom, reported->match);
+    for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++) {
+        if (k != reported && !t->is_repeat_red && !catch_has_run_like(c, test, k))
+            native_add(c, test, &k->symptom, k->match);
+    }
+    if (failed->has_more && c->options.search.known)
+        error_take(t, "its native runs failed in more ways than DRD can compare with the known failures");
 }
 
 static void order_take(struct catch *c, size_t test, const struct order *order)
@@ -562,6 +584,12 @@ static void first_failure_announce(struct catch *c, size_t test)
 bool results_take(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e)
 {
     bool is_taken = true;
+    if (job->kind == JOB_RECORD && r->result.has_error) {
+        char path[PATH_MAX];
+        job_found_path(c, job, path);
+        job_error_keep(&c->test[job->test], r->result.note, path, r);
+    }
+    error_take(&c->test[job->test], r->error);
     if (job->kind == JOB_NATIVE)
         natives_take(&c->test[job->test], r);
     else if (job->kind == JOB_STRESS)
@@ -572,6 +600,8 @@ bool results_take(struct catch *c, const struct job *job, struct job_result *r, 
         is_taken = runs_take(c, job, r, e);
     else
         failure_take(c, job, r);
+    if (c->is_ending) /* A failure may have turned out to be known. */
+        native_findings_add(c, job->test);
     test_settle(c, job->test);
     first_failure_announce(c, job->test);
     return is_taken;
@@ -602,23 +632,19 @@ static bool adds_nothing(const struct catch *c, const struct catch_failure *f, b
     return false;
 }
 
-/* A test that fails in several ways natively is named once, apart from the failure that CI saw. */
-static void native_findings_add(struct catch *c, size_t test)
+/* The search ended before a native run did, so DRD cannot tell a hang from a slow run. */
+static void unended_note(const struct catch *c, struct catch_test *t)
 {
-    const struct catch_test *t = &c->test[test];
-    const struct tally *failed = &t->natives.failed;
-    const struct tally_kind *reported = target_native(t);
-    const struct tally_kind *other = NULL;
-    if (reported && !target_failure(c, test))
-        native_add(c, test, &reported->symptom, reported->match);
-    for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++) {
-        if (k != reported && catch_has_run_like(c, test, k))
-            return;
-        if (k != reported && (!other || k->match > other->match))
-            other = k;
-    }
-    if (other && !t->is_repeat_red)
-        native_add(c, test, &other->symptom, other->match);
+    if (!catch_lacks_native_end(t) || c->stopped_by)
+        return;
+    const struct tally_kind hang = {.symptom = t->natives.overrun.symptom};
+    const bool is_explained =
+        catch_has_run_like(c, (size_t)(t - c->test), &hang) || catch_lists_native(c, &hang.symptom);
+    char *why = xasprintf("no native run ended, and one was stopped after %.0f s: it hangs or is slow; raise --for",
+                          t->natives.waited);
+    if (t->natives.is_overdue && !is_explained)
+        error_take(t, why);
+    note_take(t, why);
 }
 
 static bool has_missed_overload(const struct catch *c)
@@ -652,6 +678,9 @@ void results_close(struct catch *c)
                                    t->natives.passes_in_order, t->natives.passes_in_order));
             continue;
         }
+        if (explore_watch_is_in_vain(&t->raft_seen))
+            note_set(t, t->raft_seen.problem);
+        unended_note(c, t);
         native_findings_add(c, i);
         if (catch_runs(t) && catch_outcome(c, i) == CATCH_NOT_RUN)
             note_set(t, catch_has_faults(c) ? "no run passed under faults"
@@ -684,7 +713,7 @@ void results_tidy_store(struct catch *c)
     while (all[first] && all[first]->is_native)
         first++;
     struct catch_failure *top = all[first] ? &c->failure[all[first] - c->failure] : NULL;
-    if (top && c->failures > 1 && refs_renew(&top->run, NULL))
+    if (top && (c->failures > 1 || catch_has_error(c)) && refs_renew(&top->run, NULL))
         tag_set(top);
     if (top)
         top_passing_keep(c, top);

@@ -119,8 +119,7 @@ static void natives_print(const struct catch *c, const struct catch_failure *f, 
         return;
     }
     const uint64_t runs = catch_runs(t) + t->overloaded.runs;
-    fprintf(out, "%-10s DRD did not get this failure in its %" PRIu64 " run%s.%s\n", "", runs, plural(runs),
-            catch_counts(c, f) ? "" : " So it cannot tell whether --known lists it, and does not count it.");
+    fprintf(out, "%-10s DRD did not get this failure in its %" PRIu64 " run%s.\n", "", runs, plural(runs));
 }
 
 /* Prints text that was written to memory, in rows of `width`. */
@@ -187,6 +186,8 @@ void catch_text_failure(const struct catch *c, const struct catch_failure *f, bo
         fprintf(last.out, " (%s)", f->bytes ? text_size(f->bytes, size, sizeof size) : "as found");
         fprintf(last.out, ", fingerprint %s; for more, run drd explain %s\n", f->result.fingerprint, f->run.id);
     }
+    if (f->is_native)
+        fprintf(last.out, "%-10s no run, fingerprint %s\n", "", f->result.fingerprint);
     accepting_lines_print(c, f, last.out);
     fputc('\n', last.out);
     folded_end(&last, style->width, out);
@@ -198,7 +199,7 @@ static void natives_passed_print(const struct catch_test *t, FILE *out)
 {
     if (t->native.passes)
         fprintf(out, "; %" PRIu64 " native run%s passed", t->native.passes, plural(t->native.passes));
-    else if (t->natives.overruns)
+    else if (t->natives.overruns && !catch_passes(t))
         fprintf(out, "; a native run had not ended after %.0f s", t->natives.overrun.end.seconds);
 }
 
@@ -256,7 +257,8 @@ static void row_print(const struct catch *c, size_t test, enum catch_outcome out
         suspect_print(c, test, out);
     } else if (outcome == CATCH_PASSED) {
         const uint64_t runs = catch_passes(t);
-        fprintf(out, " in %s run%s", text_count(runs, number, sizeof number), plural(runs));
+        fprintf(out, " %s %s run%s", c->stopped_by ? "after" : "in", text_count(runs, number, sizeof number),
+                plural(runs));
         if (t->native.passes)
             fprintf(out, ", and %" PRIu64 " without DRD", t->native.passes);
         unrepeated_print(t, out);
@@ -267,7 +269,7 @@ static void row_print(const struct catch *c, size_t test, enum catch_outcome out
         natives_passed_print(t, out);
     } else {
         fputs(": ", out);
-        text_plain(t->note, out);
+        text_plain(t->error ?: t->note, out);
         natives_passed_print(t, out);
     }
     fputc('\n', out);
@@ -278,7 +280,8 @@ static size_t rows_print(const struct catch *c, enum catch_outcome outcome, cons
 {
     size_t count = 0;
     for (size_t i = 0; i < c->tests; i++) {
-        if (catch_outcome(c, i) != outcome || count++ >= rows)
+        const bool has_error = outcome == CATCH_NOT_CHECKED && c->test[i].error; /* perhaps beside a failure */
+        if ((catch_outcome(c, i) != outcome && !has_error) || count++ >= rows)
             continue;
         fprintf(out, "%-10s ", label);
         row_print(c, i, outcome, out);
@@ -439,23 +442,6 @@ static void raft_print(const struct catch *c, FILE *out)
     verdict_guess_print(&all, 0, out);
 }
 
-static void unprobed_print(const struct catch *c, FILE *out)
-{
-    char some[TEXT_MAX];
-    char all[TEXT_MAX];
-    uint64_t unprobed = 0;
-    uint64_t passes = 0;
-    for (const struct catch_test *t = c->test; t < c->test + c->tests; t++) {
-        unprobed += t->probing.unprobed;
-        passes += catch_passes(t);
-    }
-    if (unprobed)
-        fprintf(out,
-                "To save time, DRD left %s of %s passing runs unprobed, and may have missed a bug of Raft there.\n"
-                "With --runs alone, it probes every run.\n",
-                text_count(unprobed, some, sizeof some), text_count(passes, all, sizeof all));
-}
-
 static void count_print(size_t count, const char *one, const char *several, FILE *out)
 {
     char number[TEXT_MAX];
@@ -519,7 +505,6 @@ static void summary_print(const struct catch *c, const size_t count[CATCH_OUTCOM
     count_print(count[CATCH_NOT_CHECKED], "could not be checked.", "could not be checked.", out);
     count_print(count[CATCH_NOT_RUN], unreached, unreached, out);
     raft_print(c, out);
-    unprobed_print(c, out);
     busy_loops_print(c, out);
     clusterless_print(c, out);
     if (c->lacks_overload)
@@ -532,10 +517,10 @@ static void summary_print(const struct catch *c, const size_t count[CATCH_OUTCOM
 
 void catch_text_tests(const struct catch *c, size_t width, size_t rows, FILE *out)
 {
-    static const struct {
+    const struct {
         enum catch_outcome outcome;
         const char *label;
-    } kinds[] = {{CATCH_PASSED, "PASSED"},
+    } kinds[] = {{CATCH_PASSED, c->stopped_by ? "STOPPED" : "PASSED"},
                  {CATCH_SKIPPED, "SKIPPED"},
                  {CATCH_NOT_RUN, "NOT RUN"},
                  {CATCH_NOT_CHECKED, "UNCHECKED"},

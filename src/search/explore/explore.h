@@ -60,6 +60,7 @@ struct explore_setting {
     struct triage_question question; /* all zeros: there is none */
     const char *overlay;     /* as simulate_options.overlay */
     bool omits_loader;       /* Most runs are deleted. explore_run_keep gives the loader to the others. */
+    bool excuses_no_nodes;   /* Each result goes through explore_nodeless_excuse. */
     bool is_confined;        /* a run from elsewhere has chosen the command */
     unsigned checks;         /* as in a try */
     /* May be NULL. A worker calls it with a failure's fingerprint as it is before the replays for the moment and the waits.
@@ -87,7 +88,7 @@ struct explore_try {
     bool doubts_pass;        /* ... and also if it passes */
     bool logs_visits;        /* It is not judged, and leaves a struct visit_log in place of its run. */
     bool is_trial;           /* It is such a run, and is judged only if its workload says `unchecked`. */
-    bool spares_probes;      /* If nothing fails, it is not probed. The search counts such runs. */
+    bool spares_probes;      /* If nothing fails and its Raft is a known library, it is not probed. */
     bool is_cursory;         /* A failure is not replayed, as if it were familiar. */
     uint64_t longest;        /* ns; a run that fails or lasts longer is not judged. 0: any run is */
     unsigned patience;       /* seconds of this machine, if fewer than the setting allows; 0: no further limit */
@@ -101,6 +102,7 @@ enum project_lines { PROJECT_LINES_UNTRIED, PROJECT_LINES_NONE, PROJECT_LINES_SO
 struct explore_outcome {
     bool done;               /* it was judged: else `why` */
     bool stopped;            /* it was cancelled, or took too long */
+    bool has_died;           /* DRD crashed, as `why` and the result say. The run is still at its path. */
     bool is_simulated;       /* Only the check of the run is left. */
     int status;              /* of drd simulate, where it left no run: 125 to 129 */
     char why[400];           /* one line of drd simulate about that */
@@ -109,8 +111,6 @@ struct explore_outcome {
     uint64_t world;          /* ns that passed in the world */
     uint64_t elapsed;        /* the same up to the end of the simulation, and not up to its last event */
     bool missed;             /* a change of its plan came to nothing (docs/drd-simulate.md) */
-    bool is_probed;          /* a probe file has been applied to the run */
-    bool is_unprobed;        /* with `spares_probes`: it passed, and so was not probed */
     bool is_unstruck;        /* faults were asked for, and none hit a node */
     bool is_unplaced;        /* no program has the line of a hold or sleep; the run is not judged */
     bool has_visits;         /* with `logs_visits`: it passed, and has left its log */
@@ -148,6 +148,21 @@ static inline enum run_outcome explore_run_outcome(const struct explore_outcome 
 {
     return o->done && !o->stopped ? run_outcome_of(o->result.kind) : RUN_UNCHECKED;
 }
+
+/* The signal that stops a try also ends the replays of its check, and that is no error. */
+static inline bool explore_has_error(const struct explore_outcome *o)
+{
+    return o->result.has_error && !o->stopped;
+}
+
+static inline bool explore_watch_is_in_vain(const struct raft_seen *seen)
+{
+    return seen->is_watched && !seen->reach.nodes && *seen->problem;
+}
+
+/* A test without nodes can still be flaky, and a search learns from the runs in which the test's own checks hold. So
+ * such a run becomes healthy. The caller must not report the test as passed. */
+void explore_nodeless_excuse(struct triage_result *r);
 
 /* The number of a broken rule and of the node that broke it. */
 struct raft_break;
