@@ -27,8 +27,8 @@ set -- gotestsum --rerun-fails=1 --junitfile report.xml --packages ./store -- -v
 expect 0 "$drd" catch --runs 1 --json -- gotestsum --format dots -- ./store -run Meets
 outcomes TestBuyerMeetsSeller=passed
 
-expect 0 "$drd" record --keep failure --no-pack -- "$@"
-has 'a test failed, so its run is kept' err
+expect 1 "$drd" record --keep failure --no-pack -- "$@"
+has 'exited with 0, but the run failed' err
 expect 1 "$drd" explain --exit-code --no-source
 has '^FAILED  *TestSecondTry: once_test.go:10: the first try'
 if grep -q counter out; then wrong "parallel tests did not meet"; fi

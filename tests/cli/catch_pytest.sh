@@ -29,8 +29,8 @@ def test_second_try():
         open("tried", "w").close()
         assert False
 END
-expect 0 "$drd" record --keep failure --no-pack -- $pytest --reruns 1 -k second
-has 'a test failed, so its run is kept' err
+expect 1 "$drd" record --keep failure --no-pack -- $pytest --reruns 1 -k second
+has 'exited with 0, but the run failed' err
 
 rm -rf "$TMPDIR"/pytest-of-*
 refuse 5 '*selects no test*' "$drd" catch -- $pytest -k nothing

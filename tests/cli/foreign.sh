@@ -72,6 +72,12 @@ warnings 1 probe copy.drd main
 expect 1 "$drd" simulate --keep failure --environment world-copy.drd -o like.drd -- false
 warnings 1 replay like.drd
 
+# The variables of a run from elsewhere can name any code, so their simulation is confined.
+expect 0 "$drd" simulate --environment world-copy.drd -o like.drd -- true
+warnings 1 simulate --environment world-copy.drd -o like.drd -- true
+warnings 0 simulate --environment world.drd -o like.drd -- true
+[ -z "$(find . -name 'like.drd-*')" ] || wrong "the sandbox's directory is left"
+
 # A program without a build id is known by its contents.
 cc -g -Wl,--build-id=none -o unnamed node.c
 expect 0 "$drd" record -o unnamed.drd -- ./unnamed

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Each cluster's violation is a failure of its own, and stands only for the test that it can have failed.
+# Each cluster's violation is a failure of its own, and so is each failed test.
 #   known_clusters.sh BUILD SCRATCH
 # long: it builds a Go test, and guesses the probes of each run
 # needs: go
@@ -48,7 +48,10 @@ gate() {
 
 run twice 'First|Second'
 accept twice
-[ "$(sed 's/.*-//' known.txt)" = T01 ] || wrong "one bug in two tests: $(cat known.txt)"
+[ "$(sed 's/.*-//' known.txt | xargs)" = 'T01 CHECK CHECK' ] || wrong "one bug and two tests: $(cat known.txt)"
+sed -i /CHECK/d known.txt
+gate 1 twice
+holds '.new == 2'
 
 run two 'Rivals|Overwrite'
 gate 1 two

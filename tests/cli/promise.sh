@@ -51,7 +51,7 @@ is_kind() {
 }
 
 # ---- the promise is the headline, although the command passed and printed more ----
-expect 0 "$drd" record --keep failure -o recorded.drd -- sh -c \
+expect 1 "$drd" record --keep failure -o recorded.drd -- sh -c \
     'echo DRD ready; echo "DRD broken watch node=n2: a watch missed the delete of k3"; echo "error: noise" >&2'
 explain 1 recorded
 shows '^error: a watch missed the delete of k3 ' '"watch" broken on n2'

@@ -36,7 +36,7 @@ refuse 5 'drd: no test ran*' "$drd" record --until-failure -- ./store.test -test
 expect 0 "$drd" explore --runs 1 -- sh -c './store.test -test.run Nothing; echo the cluster is well'
 
 # A run in which a test failed is kept, although the command exits with 0.
-expect 0 "$drd" record --keep failure --no-pack -o retried.drd -- sh -c './store.test -test.run Shelf || true'
+expect 1 "$drd" record --keep failure --no-pack -o retried.drd -- sh -c './store.test -test.run Shelf || true'
 expect 1 "$drd" triage --no-source retried.drd
 has 'TestShelf'
 expect 0 "$drd" record --keep failure -o passed.drd -- sh -c 'echo "FAIL: is only a word here"'
@@ -44,7 +44,7 @@ expect 0 "$drd" record --keep failure -o passed.drd -- sh -c 'echo "FAIL: is onl
 
 # A copy of standard output is output too, also if it is inherited. Another file is not.
 print='import os; os.write(3, b"--- FAIL: TestCopy (0.00s)\n")'
-expect 0 "$drd" record --keep failure --no-pack -o copy.drd -- sh -c '(/usr/bin/python3 -c "$0") 3>&1; true' "$print"
+expect 1 "$drd" record --keep failure --no-pack -o copy.drd -- sh -c '(/usr/bin/python3 -c "$0") 3>&1; true' "$print"
 [ -e copy.drd ] || wrong "missed a failure on a copy of standard output"
 expect 0 "$drd" record --keep failure -o file.drd -- sh -c '(/usr/bin/python3 -c "$0") 3>file; true' "$print"
 [ ! -e file.drd ] || wrong "took a file for output"

@@ -146,7 +146,7 @@ cat >signs.c <<'END'
 __attribute__((constructor)) static void sign(void) { dprintf(1, "signature %d\n", getenv("CLUSTER_SECRET")[9]); }
 END
 cc -g -w -DBUG=STORES_WRONG_COMMAND -o raft signs.c "$here/saboteur/raft.c"
-echo 'CLUSTER_SECRET=made-up-$$-13 ./raft' >signs.sh
+echo 'CLUSTER_SECRET=made-up-13 ./raft' >signs.sh
 expect 1 "$drd" simulate --keep failure --no-pack -o signs.drd -- sh signs.sh
 hides signs.drd
 expect 1 "$drd" explore -j 1 --runs 1 -- sh signs.sh

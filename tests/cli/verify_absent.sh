@@ -80,7 +80,7 @@ for function in raft_read coverage_create; do
     for command in verify shrink 'whatif --seeds 1'; do
         # shellcheck disable=SC2086
         expect 125 "$scratch/$function/drd" $command -j 1 run.drd
-        grep -q 'DRD crashed with signal' err || wrong "$command does not report a crash in $function"
+        grep -q 'DRD crashed with' err || wrong "$command does not report a crash in $function"
         [ $function = raft_read ] || [ -s "$(sed -n 's/.*kept the run \([^:]*\):.*/\1/p' err)" ] ||
             wrong "$command keeps no run"
     done

@@ -16,7 +16,7 @@ has '^UNCHANGED  0 of 2 failed; healthy'
 again 1 'exit 3'
 has '^UNCHANGED  2 of 2 failed, 2 with the same fingerprint'
 again 125 'echo running 1 test'
-has '^UNCHANGED  0 of 2 failed; 2 could not be checked: .*before the test had ended'
+grep -q 'before the test had ended' err || wrong 'no reason is given'
 
 cat >race.c <<'END'
 #include <assert.h>

@@ -131,7 +131,7 @@ grep -q 'NOT JUDGED .*killed.drd: its recorder was killed' "$dir/text" || fail "
 
 scene green none 0
 "$drd" triage --json "$dir/runs" >"$dir/json" || true
-jq -e '[.groups[] | select(.flaky)] | length == 1 and .[0].kind == "violation"' "$dir/json" >/dev/null ||
+jq -e '[.groups[] | select(.flaky).kind] | .[0] == "violation" and (.[1:] | all(. == "check"))' "$dir/json" >/dev/null ||
     fail "the test with both colours is not flaky"
 "$drd" triage "$dir/runs" >"$dir/text" || true
 "$drd" fsck --repair "$dir/runs/killed.drd" >"$dir/repaired" 2>&1 || fail "fsck --repair: $(cat "$dir/repaired")"

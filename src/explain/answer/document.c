@@ -62,7 +62,7 @@ static void other_failure_section(struct doc *d, const struct explanation *x, co
 
     const bool has_test = t->item && *t->item->test;
     doc_section(d, t->violation || t->step ? SECTION_OTHER_BUG : SECTION_OTHER_TEST);
-    if (t->may_follow && (!t->item || t->item == x->account->item)) { /* FAILED has its words. */
+    if (failed_test_is_told(x->verdict, t)) { /* FAILED has its words. */
         doc_line(d, "the %s failure has its own fingerprint, %d:%s: DRD saw no link to the violation",
                  has_test ? "test's" : "command's", t->fingerprint.algorithm, t->fingerprint.value);
         return;

@@ -226,7 +226,8 @@ static void others_describe(struct diagnostic *d, const struct verdict *v)
     const struct failed_test *first = NULL;
     size_t count = 0;
     for (size_t i = 0; i < v->others; i++) {
-        if (v->is_violation_apart && v->other[i].item == v->account->item)
+        const bool is_subject = v->is_violation_apart && v->other[i].item == v->account->item;
+        if (is_subject || failed_test_is_told(v, &v->other[i]))
             continue;
         first = first ?: &v->other[i];
         count++;

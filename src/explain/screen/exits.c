@@ -5,6 +5,7 @@
 
 #include "account/account.h"
 #include "account/exit_groups.h"
+#include "conclude/failed_tests.h"
 #include "conclude/reproduce.h"
 #include "log/quote.h"
 #include "screen/parts.h"
@@ -19,12 +20,17 @@
 #define ROWS_BEFORE_PANIC 3
 #define TWO_ROWS 140 /* bytes that fit two rows, if no word is very long */
 
+static bool has_other_failures(const struct verdict *v)
+{
+    return v->others > 1 || (v->others == 1 && !failed_test_is_told(v, v->other));
+}
+
 void diagnostic_add_endings(struct diagnostic *d, const struct explanation *x)
 {
     if (!x->failure.rows)
         return;
 
-    const bool may_be_unnamed = x->account->exits->exits > 1 && !x->verdict->others;
+    const bool may_be_unnamed = x->account->exits->exits > 1 && !has_other_failures(x->verdict);
     const size_t end = doc_section_end(&x->failure, 0);
     size_t count = 0;
     for (size_t i = 1; i < end && count < NODE_LINES; i++) {

@@ -587,6 +587,11 @@ void failed_tests_alias(struct conclusion *c, const struct conclusion *old)
     failed_tests_separate(c);
 }
 
+bool failed_test_is_told(const struct verdict *v, const struct failed_test *t)
+{
+    return t->may_follow && (!t->item || t->item == v->account->item);
+}
+
 char *failed_test_text(const struct failed_test *t)
 {
     char text[1100];

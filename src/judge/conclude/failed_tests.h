@@ -37,6 +37,8 @@ void failed_tests_separate(struct conclusion *c);
 /* False if the cluster, whose last step is given, is known to be another test's. Accepts NULL for `item`. */
 bool failed_test_may_use(const struct conclusion_run *run, const struct failure_item *item,
                          const struct raft_cluster *cluster, const struct step_at *last);
+/* Whether it is only the fingerprint of the failure that the account tells, which follows a violation. */
+bool failed_test_is_told(const struct verdict *v, const struct failed_test *t);
 /* One line that says what failed; to be freed. */
 char *failed_test_text(const struct failed_test *t);
 

@@ -6,9 +6,6 @@
 #include "store/refs.h"
 #include "util/text.h"
 
-#define JUDGE_SECONDS 86400 /* The user waits for this check, and can interrupt it. */
-#define LOOK_MS 1000
-
 static pid_t watcher;
 static struct drd_error crash; /* no exit code: there was none */
 
@@ -46,39 +43,4 @@ void lost_check_see(const char *path, const struct worker_end *end)
 bool lost_check_is_absent(struct drd_error *e)
 {
     return !crash.exit_code || error_set(e, crash.exit_code, "%s", crash.message);
-}
-
-struct judgement {
-    struct triage_result result;
-    uint64_t length;
-};
-
-static void judge(void *path, int place, void *result)
-{
-    struct judgement *out = result;
-    (void)place;
-    triage_judge_watch(path, &(struct triage_watch){.length = &out->length}, &out->result);
-}
-
-void lost_check_judge(const char *path, struct triage_result *result, uint64_t *length)
-{
-    char run[PATH_MAX];
-    struct drd_error e = {0};
-    struct judgement out = {0};
-    struct worker_end end = {0};
-    text_copy(path, run, sizeof run);
-    struct workers *w = watcher == getpid() ? workers_create(1, sizeof out, &e) : NULL;
-    if (w && workers_start(w, 0, JUDGE_SECONDS, judge, run, &e)) {
-        while (workers_running(w))
-            workers_wait(w, LOOK_MS, &end);
-        out = *(struct judgement *)workers_result(w, 0);
-    } else {
-        judge(run, 0, &out);
-    }
-    workers_destroy(w);
-
-    *result = out.result;
-    *length = out.length;
-    if (end.status)
-        triage_result_died(result, &end);
 }

@@ -13,7 +13,4 @@ void lost_check_see(const char *path, const struct worker_end *end);
 /* False if DRD has crashed. The error names the run, and has the status DRD_EXIT_CANNOT. */
 bool lost_check_is_absent(struct drd_error *e);
 
-/* Checks a stored run, and finds its length in ns. While this process watches, a crash becomes the result. */
-void lost_check_judge(const char *path, struct triage_result *result, uint64_t *length);
-
 #endif

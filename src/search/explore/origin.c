@@ -1,6 +1,5 @@
 /* What a simulated run followed from, as it stands in the run. */
 #include "explore/again.h"
-#include "explore/lost_check.h"
 #include "fingerprint/fingerprint.h"
 #include "verdict/conclusion.h"
 
@@ -149,8 +148,9 @@ bool again_facts_read(struct shrink_origin *o, const char *path, struct drd_erro
 static bool origin_read(struct shrink_origin *o, const char *path, bool recorded, struct drd_error *e)
 {
     bool good = origin_open(o, path, recorded, e);
+    const struct triage_watch watch = {.length = &o->world};
     if (good)
-        lost_check_judge(path, &o->result, &o->world);
+        triage_judge_watch(path, &watch, &o->result);
     if (good && o->result.has_error)
         good = error_set(e, DRD_EXIT_CANNOT, "%.200s: %s", path, o->result.note);
     if (good && !*o->result.fingerprint)

@@ -11,6 +11,7 @@
 #include "cli/server_command.h"
 #include "cli/record_outcome.h"
 #include "cli/service_command.h"
+#include "cli/simulate_foreign.h"
 #include "cli/test_command.h"
 #include "explore/again.h"
 #include "explore/shrink.h"
@@ -21,6 +22,7 @@
 #include "simulate/environment.h"
 #include "simulate/plan_holds.h"
 #include "simulate/simulate.h"
+#include "store/origin.h"
 #include "store/passed.h"
 #include "store/states_option.h"
 #include "util/alloc.h"
@@ -131,11 +133,29 @@ static bool directory_enter(char run[PATH_MAX], struct drd_error *e)
     return !chdir(start_directory) || error_set_errno(e, DRD_EXIT_FATAL, "cannot enter %s", start_directory);
 }
 
-static void search_path_take(char *const *environment)
+static const char *search_path_of(char *const *environment)
 {
-    for (; *environment; environment++)
+    for (; environment && *environment; environment++)
         if (text_starts(*environment, "PATH="))
-            setenv("PATH", *environment + strlen("PATH="), 1);
+            return *environment + strlen("PATH=");
+    return NULL;
+}
+
+/* A search confines its simulations itself, and gives --no-rows. */
+static bool needs_sandbox(const char *parent)
+{
+    struct store *s = parent && !no_rows ? store_open(parent, STORE_READ, NULL) : NULL;
+    const bool is_foreign = s && !origin_is_local(s);
+    store_close(s);
+    return is_foreign;
+}
+
+static bool simulate_here(struct recorder_options *o, const struct simulate_options *s,
+                          struct recorder_result *result, struct drd_error *e)
+{
+    if (!needs_sandbox(o->parent))
+        return simulate_run(o, s, result, e);
+    return simulate_foreign_run(o, s, start_directory ? search_path_of(o->environment) : NULL, result, e);
 }
 
 /* "n1@4711", or "12@4711" with the number of a process. */
@@ -187,13 +207,13 @@ static bool simulate_in(const char *directory, struct recorder_options o, const 
 {
     char here[PATH_MAX], absolute[2 * PATH_MAX];
     if (!directory)
-        return simulate_run(&o, s, result, e);
+        return simulate_here(&o, s, result, e);
     if (!getcwd(here, sizeof here) || chdir(directory))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot enter %s", directory);
 
     snprintf(absolute, sizeof absolute, "%s/%s", *o.output == '/' ? "" : here, o.output + (*o.output == '/'));
     o.output = absolute;
-    const bool is_run = simulate_run(&o, s, result, e);
+    const bool is_run = simulate_here(&o, s, result, e);
     return (!chdir(here) || error_set_errno(e, DRD_EXIT_FATAL, "cannot enter %s", here)) && is_run;
 }
 
@@ -275,8 +295,6 @@ static int run(struct cmd_context *c)
     ok = ok && (*entry.path || output_choose(&entry, &c->error));
     ok = ok && (!model_file || model_file_read(&model, model_file, &c->error));
     ok = ok && (!like || environment_load(&environment, like, &c->error));
-    if (environment && start_directory)
-        search_path_take(environment);
     o.environment = environment;
     s.newest_file = (uint64_t)newest_file;
     s.visit_log = visit_log;
@@ -289,6 +307,8 @@ static int run(struct cmd_context *c)
         ok = refs_resolve(follow_run ? follow_run : like, parent, &c->error);
         o.parent = parent;
     }
+    if (start_directory && search_path_of(environment) && !needs_sandbox(o.parent))
+        setenv("PATH", search_path_of(environment), 1);
     uint64_t ignored;
     if (ok && like && environment_ignored(parent, &ignored))
         o.ignored = &ignored;
