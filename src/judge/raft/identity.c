@@ -1,5 +1,6 @@
 #include "raft/identity.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -251,6 +252,7 @@ struct raft_process *raft_identity_find(struct raft_model *m, struct raft_proces
 
 const char *raft_node_process_name(const struct raft_model *m, int node, uint64_t time)
 {
+    assert(node >= 0 && (size_t)node < m->nodes);
     const char *name = m->node[node].name;
     for (const struct raft_process *p = m->process; m->groups.lives && p < m->process + m->processes; p++) {
         if (p->node == node && p->start <= time)

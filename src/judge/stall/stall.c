@@ -54,7 +54,7 @@ static bool is_change(const struct stall_inquiry *q, const struct incident *i)
 
     for (int n = 0; (size_t)n < q->model->nodes; n++) {
         const bool matters = p->kind != STALL_MEMBER || n == p->member || n == p->reign.leader;
-        if (matters && q->model->node[n].cluster == p->cluster &&
+        if (matters && stall_model_node(q, n)->cluster == p->cluster &&
             incident_is_of(i, raft_node_process_name(q->model, (int)n, i->at.time)))
             return true;
     }
@@ -96,7 +96,7 @@ static void period_cut_at_shutdown(const struct stall_inquiry *q)
     struct stall_period *p = &q->stall->period;
     if (p->kind != STALL_NO_COMMIT || !p->is_open || length_of(p) >= STALL_LASTING)
         return;
-    const uint64_t closed = stall_listener_closed(q, q->model->node[p->reign.leader].id, p->to);
+    const uint64_t closed = stall_listener_closed(q, stall_model_node(q, p->reign.leader)->id, p->to);
     if (closed)
         p->to = MAX(p->from, closed);
 }

@@ -18,7 +18,8 @@ struct reach {
 static bool is_running(const struct stall_inquiry *q, size_t node)
 {
     const uint64_t middle = stall_window_middle(stall_evidence_window(q));
-    if (q->model->node[node].cluster != q->evidence->cluster || !stall_evidence_node(q->evidence, (int)node)->is_seen)
+    if (stall_model_node(q, node)->cluster != q->evidence->cluster ||
+        !stall_evidence_node(q->evidence, (int)node)->is_seen)
         return false;
     const struct raft_process *p = stall_node_process(q->model, (int)node, middle);
     const struct incident *trouble = p ? incidents_trouble(q->incidents, p->name, middle) : NULL;
@@ -392,7 +393,7 @@ static void add_stored_votes(const struct stall_inquiry *q, const struct reach *
     bool has_granted = false;
     for (const struct raft_term *t = c->term; t < c->term + c->terms; t++) {
         for (size_t i = 0; t->term >= e->first_term && t->term <= e->last_term && i < t->votes; i++) {
-            const char *own = q->model->node[t->vote[i].witness.node].id;
+            const char *own = stall_model_node(q, t->vote[i].witness.node)->id;
             has_votes |= *own != '\0';
             has_granted |= *own && strcmp(own, t->vote[i].candidate) != 0;
         }

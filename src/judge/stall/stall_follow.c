@@ -21,7 +21,7 @@ static uint64_t last_contact(const struct stall_inquiry *q, const char *name)
     const size_t cluster = q->stall->period.cluster;
     const struct progress_cluster *c = q->progress ? &q->progress->cluster[cluster] : NULL;
     for (size_t i = 0; c && i < c->members; i++) {
-        if (!strcmp(q->model->node[c->member[i].node].name, name))
+        if (!strcmp(stall_model_node(q, c->member[i].node)->name, name))
             return c->member[i].answered;
     }
     return 0;
@@ -61,7 +61,7 @@ static void examine_receiver(const struct stall_inquiry *q, size_t index, struct
 static void examine_all(const struct stall_inquiry *q, struct stall_window w, struct examined *out)
 {
     for (size_t n = 0; n < q->model->nodes; n++) {
-        const bool is_ours = q->model->node[n].cluster == q->stall->period.cluster;
+        const bool is_ours = stall_model_node(q, n)->cluster == q->stall->period.cluster;
         if (is_ours && stall_node_process(q->model, (int)n, stall_window_middle(w)))
             examine(q, stall_name(q, (int)n), w, 0, out);
     }

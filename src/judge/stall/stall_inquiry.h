@@ -3,6 +3,8 @@
 #ifndef DRD_STALL_STALL_INQUIRY_H
 #define DRD_STALL_STALL_INQUIRY_H
 
+#include <assert.h>
+
 #include "incident/activity.h"
 #include "raft/stall_evidence.h"
 #include "stall/stall.h"
@@ -20,6 +22,13 @@ struct stall_inquiry {
     struct stall *stall;    /* has its period; the inquiry fills in the rest */
     bool is_of_old_release; /* for an alias: an idle leader's transfer counts as its silence */
 };
+
+/* Many numbers of nodes can be -1, which means "nobody". The caller must have excluded that. */
+static inline const struct raft_node *stall_model_node(const struct stall_inquiry *q, size_t node)
+{
+    assert(node < q->model->nodes);
+    return &q->model->node[node];
+}
 
 struct stall_window {
     uint64_t from, to;
@@ -89,6 +98,7 @@ struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char
 /* The name under which the incidents know a node during the stall, or at the end if no stall is chosen yet. */
 const char *stall_name(const struct stall_inquiry *q, int node);
 struct stall_member stall_member_of_node(const struct stall_inquiry *q, int node);
+/* With the node -1, it reads the latest configuration that any node of the cluster has. */
 void stall_roster_read(const struct stall_inquiry *q, int node, struct stall_roster *out);
 bool stall_member_is(const struct stall_member *m, int node);
 

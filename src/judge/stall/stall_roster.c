@@ -8,7 +8,8 @@
 
 static bool is_in_cluster(const struct stall_inquiry *q, size_t node)
 {
-    return q->model->node[node].cluster == q->evidence->cluster && stall_evidence_node(q->evidence, (int)node)->is_seen;
+    return stall_model_node(q, node)->cluster == q->evidence->cluster &&
+           stall_evidence_node(q->evidence, (int)node)->is_seen;
 }
 
 static bool is_running(const struct stall_inquiry *q, size_t node)
@@ -44,7 +45,7 @@ static int node_with_id(const struct stall_inquiry *q, const char *id)
             continue;
         if (is_running(q, i) && !had_other_id(q, i, id))
             return (int)i;
-        if (is_running(q, i) || (q->model->node[i].speaks && (found < 0 || !is_running(q, (size_t)found))))
+        if (is_running(q, i) || (stall_model_node(q, i)->speaks && (found < 0 || !is_running(q, (size_t)found))))
             found = (int)i;
     }
     return found;
@@ -94,14 +95,14 @@ static int foreign_node(const struct stall_inquiry *q, const char *id, int owner
     const struct stall_stray *stray = stall_evidence_stray(q->evidence, id);
     int similar = -1;
     for (size_t i = 0; i < q->model->nodes; i++) {
-        const struct raft_node *n = &q->model->node[i];
+        const struct raft_node *n = stall_model_node(q, i);
         const struct stall_node *state = stall_evidence_node(q->evidence, (int)i);
         const struct raft_cluster *ours = &q->model->cluster[q->evidence->cluster];
         if (n->cluster == q->evidence->cluster || !is_running(q, i))
             continue;
         if (!strcmp(state->id, id) || (stray && stray->at.process == n->process))
             return (int)i;
-        if (owner >= 0 && !strcmp(n->name, q->model->node[owner].name))
+        if (owner >= 0 && !strcmp(n->name, stall_model_node(q, owner)->name))
             return (int)i;
         if (shares_member(state->members, ours))
             similar = (int)i;
@@ -113,7 +114,7 @@ static int foreign_node(const struct stall_inquiry *q, const char *id, int owner
 static bool has_other_cluster_id(const struct stall_inquiry *q, int node)
 {
     const struct raft_cluster *ours = &q->model->cluster[q->evidence->cluster];
-    const struct raft_cluster *theirs = &q->model->cluster[q->model->node[node].cluster];
+    const struct raft_cluster *theirs = &q->model->cluster[stall_model_node(q, node)->cluster];
     if (ours->named_group || theirs->named_group) /* One server is a member of many groups. */
         return false;
     return *ours->id && *theirs->id && strcmp(ours->id, theirs->id) != 0;
@@ -171,12 +172,13 @@ struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char
         return stall_member_of_node(q, node);
 
     const int foreign = foreign_node(q, id, node);
-    const bool replaces_it = foreign >= 0 && (node < 0 || !strcmp(stall_name(q, node), q->model->node[foreign].name));
+    const bool replaces_it =
+        foreign >= 0 && (node < 0 || !strcmp(stall_name(q, node), stall_model_node(q, foreign)->name));
     if (replaces_it && has_other_cluster_id(q, foreign))
-        return member_make(id, q->model->node[foreign].name, foreign, IDENTITY_FOREIGN);
+        return member_make(id, stall_model_node(q, foreign)->name, foreign, IDENTITY_FOREIGN);
     if (node >= 0)
         return stall_member_of_node(q, node);
-    if (peer && peer->node >= 0 && q->model->node[peer->node].speaks) {
+    if (peer && peer->node >= 0 && stall_model_node(q, peer->node)->speaks) {
         const bool has_new_id = *stall_evidence_node(q->evidence, peer->node)->id; /* else it starts later */
         return member_make(id, stall_name(q, peer->node), peer->node, has_new_id ? IDENTITY_FORMER : IDENTITY_NODE);
     }
@@ -253,7 +255,7 @@ static void roster_of_seen(const struct stall_inquiry *q, struct stall_roster *o
     const struct raft_cluster *c = &q->model->cluster[q->evidence->cluster];
     *out = (struct stall_roster){0};
     for (size_t i = 0; i < q->model->nodes && out->voters < ROSTER_MOST; i++) {
-        if (is_in_cluster(q, i) && (q->model->node[i].speaks || is_running(q, i)))
+        if (is_in_cluster(q, i) && (stall_model_node(q, i)->speaks || is_running(q, i)))
             out->voter[out->voters++] = stall_member_of_node(q, (int)i);
     }
     for (size_t i = 0; i < c->peers && out->voters < ROSTER_MOST; i++) {
@@ -271,7 +273,7 @@ void stall_roster_read(const struct stall_inquiry *q, int node, struct stall_ros
     const char *new_side = text ? side_read(q, text, out) : NULL;
     if (!text || !out->voters)
         roster_of_seen(q, out);
-    const struct raft_members *own = members_at(&q->model->node[node].book, UINT64_MAX);
+    const struct raft_members *own = node >= 0 ? members_at(&stall_model_node(q, node)->book, UINT64_MAX) : NULL;
     out->is_listed = out->is_known && !(own && own->is_inferred);
     if (!new_side)
         return;

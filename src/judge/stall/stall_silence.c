@@ -102,7 +102,7 @@ static void add_http(const struct stall_inquiry *q, const struct incident *i)
 static bool is_member(const struct stall_inquiry *q, const char *name)
 {
     for (size_t i = 0; i < q->model->nodes; i++) {
-        if (q->model->node[i].speaks && raft_node_has_name(q->model, i, name))
+        if (stall_model_node(q, i)->speaks && raft_node_has_name(q->model, i, name))
             return true;
     }
     return false;
@@ -111,7 +111,8 @@ static bool is_member(const struct stall_inquiry *q, const char *name)
 /* A server that runs the same program as the viewer and never spoke Raft may be the member that is missing. */
 static void add_absent_servers(const struct stall_inquiry *q, int viewer)
 {
-    const struct store_process *own = store_process_find(q->process, q->processes, q->model->node[viewer].process);
+    const struct store_process *own =
+        store_process_find(q->process, q->processes, stall_model_node(q, viewer)->process);
     for (size_t n = 0; own && own->exe && n < q->processes; n++) {
         const struct store_process *p = &q->process[n];
         const bool is_like_viewer = p->exe && !strcmp(p->exe, own->exe) && !store_process_is_helper(p);
@@ -146,7 +147,7 @@ static void add_former_id(const struct stall_inquiry *q, const struct stall_obst
 static void add_other_cluster(const struct stall_inquiry *q, const struct stall_obstacle *o)
 {
     stall_add(q, REASON_OTHER_CLUSTER, .node = o->member.name, .peer = stall_name(q, o->viewer),
-              .text = q->model->cluster[q->model->node[o->member.node].cluster].id,
+              .text = q->model->cluster[stall_model_node(q, o->member.node)->cluster].id,
               .detail = q->model->cluster[q->evidence->cluster].id);
     if (o->incident)
         add_http(q, o->incident);

@@ -18,11 +18,11 @@ static bool side_find(const struct stall_inquiry *q, const struct raft_progress 
     for (size_t i = 0; i < q->model->processes; i++) {
         const struct raft_process *p = &q->model->process[i];
         if (p->number != server->number || p->node < 0 || *p->self ||
-            q->model->node[p->node].cluster >= progress->clusters)
+            stall_model_node(q, p->node)->cluster >= progress->clusters)
             continue;
-        const struct progress_cluster *c = &progress->cluster[q->model->node[p->node].cluster];
+        const struct progress_cluster *c = &progress->cluster[stall_model_node(q, p->node)->cluster];
         const struct progress_reign *r = c->reigns ? &c->reign[c->reigns - 1] : NULL;
-        const struct raft_members *members = members_at(&q->model->node[p->node].book, UINT64_MAX);
+        const struct raft_members *members = members_at(&stall_model_node(q, p->node)->book, UINT64_MAX);
         if (!r || r->end || r->leader < 0 || r->begin.time >= end || !members)
             return false;
         *out = (struct side){p->node, r, members->text};
@@ -77,7 +77,7 @@ bool stall_explain_split(const struct stall_inquiry *q, uint64_t end)
             continue;
 
         q->stall->period = (struct stall_period){.kind = STALL_MEMBER,
-                                                 .cluster = q->model->node[server.node].cluster,
+                                                 .cluster = stall_model_node(q, server.node)->cluster,
                                                  .from = from,
                                                  .to = end,
                                                  .is_open = true,

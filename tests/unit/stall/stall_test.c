@@ -226,6 +226,22 @@ static void others_down(struct stage *s)
         stand_alone(s, 1, term);
 }
 
+/* The nodes end too far apart for a teardown. */
+static void all_down(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 0);
+    s->now = 4000;
+    stand_alone(s, 1, 2);
+    stop(s, 1);
+    s->now = 7000;
+    stand_alone(s, 2, 2);
+    for (unsigned i = 0; i < NODES; i++) /* The process of a test outlives its nodes. */
+        s->facts.model->process[i].end = s->process[i].end = 0;
+    for (unsigned i = 0; i < NODES; i++)
+        facts_state(&s->facts, i, RAFT_FACT_STOP, 0, 0);
+}
+
 static void ghost_voters(struct stage *s)
 {
     healthy_start(s);
@@ -991,6 +1007,7 @@ static const struct {
      RAFT_L01,
      "down",
      {"No leader for 19.0 s", "18 elections failed (terms 2 to 19)", "s2 was killed"}},
+    {all_down, STALL_NO_LEADER, RAFT_L01, "down", {"No voter was running"}},
     {ghost_voters,
      STALL_NO_LEADER,
      RAFT_L01,
