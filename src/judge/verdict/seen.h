@@ -39,6 +39,7 @@ struct raft_reach {
     unsigned led;      /* clusters that had a leader */
     uint64_t index;    /* the highest at which a node committed a known entry */
     bool has_compared; /* Two nodes committed one index. */
+    uint8_t unused[7]; /* The cache of triage stores every byte, and an initializer leaves padding undefined. */
 };
 
 /* The parts of Raft that the summaries name. */
