@@ -32,6 +32,21 @@ for where in "$drd record --strict -o full/run.drd" "env DRD_SPOOL_BASE=$scratch
     grep -q '^drd: nothing can be recorded: ' err || wrong "$where: not told"
 done
 
+# If the buffer has no room at its usual place, it goes to the next one.
+room "full spool" env DRD_SPOOL_BASE="$scratch/full" "$drd" record -o new.drd
+expect 125 env DRD_SPOOL_BASE="$scratch/full" "$drd" simulate -o new.drd -- true
+mount -t tmpfs -o size=64k none /dev/shm
+dd if=/dev/zero of=/dev/shm/file bs=4k count=16 2>/dev/null || true
+for command in 'record --strict' simulate; do
+    for temporary in "$TMPDIR" "$scratch/full"; do
+        expect 3 env -u DRD_SPOOL_BASE TMPDIR="$temporary" "$drd" $command -o moved.drd -- sh -c 'exit 3'
+        expect 0 "$drd" replay moved.drd
+    done
+done
+expect 0 env -u DRD_SPOOL_BASE "$drd" catch --runs 2 -- true
+[ "$(ls /dev/shm)" = file ] || wrong "something is left in a full /dev/shm"
+umount /dev/shm
+
 # A rerun that lacks room says nothing about the failure.
 expect 1 "$drd" simulate -o failed.drd -- sh -c 'echo error: wrong; exit 1'
 expect 125 env DRD_STORE="$scratch/small" "$drd" shrink failed.drd

@@ -34,25 +34,6 @@ static bool make_directory(struct spool *s, const char *base)
     return true;
 }
 
-/* The nodes' own disks are the last choice: there the spool disturbs their fsync (p99 three times as long). */
-static bool choose_directory(struct spool *s, const char *run_file, struct drd_error *e)
-{
-    char copy[512];
-    const char *base = getenv("DRD_SPOOL_BASE"), *temporary = getenv("TMPDIR");
-    if (base && *base) {
-        char absolute[4096];
-        if (realpath(base, absolute) && make_directory(s, absolute))
-            return true;
-        return error_set_errno(e, DRD_EXIT_CANNOT, "DRD_SPOOL_BASE=%s: cannot create the recording buffer in this directory", base);
-    }
-    if (make_directory(s, "/dev/shm") || (temporary && *temporary == '/' && make_directory(s, temporary)))
-        return true;
-    snprintf(copy, sizeof copy, "%s", run_file);
-    if (make_directory(s, dirname(copy)))
-        return true;
-    return error_set(e, DRD_EXIT_CANNOT, "cannot create the recording buffer: /dev/shm, $TMPDIR and the run's directory are not writable; set DRD_SPOOL_BASE");
-}
-
 static bool map_run(struct spool *s, int flags, struct drd_error *e)
 {
     char path[420];
@@ -92,16 +73,41 @@ static bool reserve_run(struct spool *s, struct drd_error *e)
     return error_set(e, DRD_EXIT_CANNOT, "%s: no space left for the recording buffer", s->dir);
 }
 
+/* If this fails, nothing may read the mapping: its pages may have no memory. */
+static bool create_in(struct spool *s, const char *base, struct drd_error *e)
+{
+    if (!make_directory(s, base))
+        return error_set_errno(e, DRD_EXIT_CANNOT, "DRD_SPOOL_BASE=%s: cannot create the recording buffer in this directory", base);
+    if (map_run(s, O_CREAT | O_EXCL, e) && reserve_run(s, e))
+        return true;
+    spool_close(s);
+    spool_remove(s);
+    return false;
+}
+
+/* The nodes' own disks are the last choice: there the spool disturbs their fsync (p99 three times as long). */
+static bool create_anywhere(struct spool *s, const char *run_file, struct drd_error *e)
+{
+    char path[PATH_MAX];
+    const char *base = getenv("DRD_SPOOL_BASE"), *temporary = getenv("TMPDIR");
+    if (base && *base)
+        return create_in(s, realpath(base, path) ? path : base, e);
+    if (create_in(s, "/dev/shm", NULL) || (temporary && *temporary == '/' && create_in(s, temporary, NULL)))
+        return true;
+    snprintf(path, sizeof path, "%s", run_file);
+    if (create_in(s, dirname(path), NULL))
+        return true;
+    return error_set(e, DRD_EXIT_CANNOT, "cannot create the recording buffer: /dev/shm, $TMPDIR and the run's directory are full or not writable; set DRD_SPOOL_BASE");
+}
+
 bool spool_create(struct spool *s, const char *run_file, struct drd_error *e)
 {
     memset(s, 0, sizeof *s);
     s->lock = -1;
     struct sweep sweep = {.except = run_file};
     sweep_all(&sweep);
-    if (!choose_directory(s, run_file, e))
-        return false;
-    if (!map_run(s, O_CREAT | O_EXCL, e) || !reserve_run(s, e)) {
-        spool_remove(s);
+    if (!create_anywhere(s, run_file, e)) {
+        *s->dir = 0; /* A failed mkdtemp leaves a name that is not ours. */
         return false;
     }
     s->run->abi = SPOOL_ABI;
