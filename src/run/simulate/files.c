@@ -8,6 +8,7 @@
 #include "simulate/tree.h"
 #include "simulate/user.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -19,6 +20,7 @@
 #include "trace/numbers.h"
 #include "util/alloc.h"
 
+#define OPEN_MOST 1024            /* RLIMIT_NOFILE */
 #define TRANSFER_MOST (64u << 20) /* bytes of one call: more is done in several, as the kernel may too */
 
 struct file *file_create(const struct file_kind *kind, uint32_t flags, void *state)
@@ -64,7 +66,8 @@ long file_install(struct machine *m, struct process *p, struct file *f, bool clo
         m->wanted[1] = -1;
         descriptor_close(m, p, from);
     }
-    for (int fd = from; fd < 1024; fd++)
+    assert(from >= 0);
+    for (int fd = from; fd < OPEN_MOST; fd++)
         if (!p->descriptors->at[fd].file) {
             p->descriptors->at[fd].file = f;
             p->descriptors->at[fd].close_on_exec = close_on_exec;
@@ -72,6 +75,33 @@ long file_install(struct machine *m, struct process *p, struct file *f, bool clo
         }
     file_release(m, f);
     return -EMFILE;
+}
+
+long file_install_pair(struct machine *m, struct task *t, struct file *first, struct file *second, bool close_on_exec,
+                       int64_t address)
+{
+    int fd[2];
+    fd[0] = (int)file_install(m, t->process, first, close_on_exec, 0);
+    if (fd[0] < 0) {
+        file_release(m, second);
+        return fd[0];
+    }
+    fd[1] = (int)file_install(m, t->process, second, close_on_exec, 0);
+    if (fd[1] < 0) {
+        descriptor_close(m, t->process, fd[0]);
+        return fd[1];
+    }
+    return user_put(m, t, address, fd, sizeof fd) ? 0 : -EFAULT;
+}
+
+bool descriptors_are_full(const struct machine *m, const struct process *p)
+{
+    if (m->follow || m->version < SIMULATOR_RUNTIMES)
+        return false;
+    for (int fd = 0; fd < OPEN_MOST; fd++)
+        if (!p->descriptors->at[fd].file)
+            return false;
+    return true;
 }
 
 void descriptors_close(struct machine *m, struct process *p)
@@ -283,6 +313,8 @@ static long duplicate(struct machine *m, struct task *t, int from, bool close_on
     struct file *f = file_of(t, t->arg[0]);
     if (!f)
         return -EBADF;
+    if (from < 0 || from >= OPEN_MOST)
+        return -EINVAL;
     f->references++;
     return file_install(m, t->process, f, close_on_exec, from);
 }
@@ -291,7 +323,7 @@ static long duplicate_to(struct machine *m, struct task *t, bool three)
 {
     struct file *f = file_of(t, t->arg[0]);
     int to = (int)t->arg[1];
-    if (!f || to < 0 || to >= 1024)
+    if (!f || to < 0 || to >= OPEN_MOST)
         return -EBADF;
     if (to == (int)t->arg[0])
         return three ? -EINVAL : to;
@@ -325,8 +357,8 @@ static long control(struct machine *m, struct task *t)
     switch (a[1]) {
     case F_DUPFD: return duplicate(m, t, (int)a[2], false);
     case F_DUPFD_CLOEXEC: return duplicate(m, t, (int)a[2], true);
-    case F_GETFD: return t->process->descriptors->at[a[0]].close_on_exec ? FD_CLOEXEC : 0;
-    case F_SETFD: t->process->descriptors->at[a[0]].close_on_exec = a[2] & FD_CLOEXEC; return 0;
+    case F_GETFD: return t->process->descriptors->at[(int)a[0]].close_on_exec ? FD_CLOEXEC : 0;
+    case F_SETFD: t->process->descriptors->at[(int)a[0]].close_on_exec = a[2] & FD_CLOEXEC; return 0;
     case F_GETFL: return f->flags;
     case F_SETFL: f->flags = (f->flags & ~settable) | ((uint32_t)a[2] & settable); return 0;
     case F_SETOWN: f->owner = (uint32_t)a[2]; return 0;
@@ -357,8 +389,8 @@ static long request(struct machine *m, struct task *t)
             return -ENOTTY;
         value = (int)(f->kind == &file_socket ? socket_readable(m, f) : pipe_readable(f));
         return user_put(m, t, t->arg[2], &value, 4) ? 0 : -EFAULT;
-    case FIOCLEX: t->process->descriptors->at[t->arg[0]].close_on_exec = true; return 0;
-    case FIONCLEX: t->process->descriptors->at[t->arg[0]].close_on_exec = false; return 0;
+    case FIOCLEX: t->process->descriptors->at[(int)t->arg[0]].close_on_exec = true; return 0;
+    case FIONCLEX: t->process->descriptors->at[(int)t->arg[0]].close_on_exec = false; return 0;
     }
     return f->kind == &file_socket ? interfaces_request(m, t) : -ENOTTY;
 }

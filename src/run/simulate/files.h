@@ -46,6 +46,11 @@ void file_release(struct machine *m, struct file *f);
 struct file *file_of(const struct task *t, int64_t fd); /* NULL: EBADF */
 /* The lowest free descriptor from `from` on; the file's reference goes to it. -EMFILE */
 long file_install(struct machine *m, struct process *p, struct file *f, bool close_on_exec, int from);
+/* The same for two files, whose descriptors go to `address`. If one gets no descriptor, both are released. */
+long file_install_pair(struct machine *m, struct task *t, struct file *first, struct file *second, bool close_on_exec,
+                       int64_t address);
+/* Linux takes the descriptor first, so a call that gets none creates no file and takes no connection. */
+bool descriptors_are_full(const struct machine *m, const struct process *p);
 void descriptor_close(struct machine *m, struct process *p, int fd);
 void descriptors_close(struct machine *m, struct process *p);
 void descriptors_exec(struct machine *m, struct process *p);

@@ -134,14 +134,11 @@ size_t pipe_readable(const struct file *f)
 
 static long pipe_make(struct machine *m, struct task *t, int64_t flags)
 {
-    int fd[2];
     struct pipe *p = xcalloc(1, sizeof *p);
     p->readers = p->writers = 1;
     p->reader = file_create(&file_pipe, O_RDONLY | ((uint32_t)flags & O_NONBLOCK), p);
     p->writer = file_create(&file_pipe, O_WRONLY | ((uint32_t)flags & O_NONBLOCK), p);
-    fd[0] = (int)file_install(m, t->process, p->reader, flags & O_CLOEXEC, 0);
-    fd[1] = (int)file_install(m, t->process, p->writer, flags & O_CLOEXEC, 0);
-    return user_put(m, t, t->arg[0], fd, sizeof fd) ? 0 : -EFAULT;
+    return file_install_pair(m, t, p->reader, p->writer, flags & O_CLOEXEC, t->arg[0]);
 }
 
 /* ---- eventfd ---- */

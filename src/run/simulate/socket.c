@@ -181,10 +181,15 @@ size_t socket_readable(const struct machine *m, const struct file *f)
     return socket_waiting(m, f->state);
 }
 
-long socket_install(struct machine *m, struct task *t, struct socket *s, int64_t type)
+static struct file *socket_open(struct socket *s, int64_t type)
 {
     s->file = file_create(&file_socket, O_RDWR | (type & SOCK_NONBLOCK ? O_NONBLOCK : 0), s);
-    return file_install(m, t->process, s->file, type & SOCK_CLOEXEC, 0);
+    return s->file;
+}
+
+long socket_install(struct machine *m, struct task *t, struct socket *s, int64_t type)
+{
+    return file_install(m, t->process, socket_open(s, type), type & SOCK_CLOEXEC, 0);
 }
 
 static long make_netlink(struct machine *m, struct task *t, int type)
@@ -213,7 +218,7 @@ static long make(struct machine *m, struct task *t)
 static long make_pair(struct machine *m, struct task *t)
 {
     struct socket *s[2];
-    int fd[2], type = (int)t->arg[1] & 15;
+    int type = (int)t->arg[1] & 15;
     if (t->arg[0] != AF_UNIX)
         return t->arg[0] == AF_INET || t->arg[0] == AF_INET6 ? -EOPNOTSUPP : -EAFNOSUPPORT;
     if (type != SOCK_STREAM && type != SOCK_DGRAM && type != SOCK_SEQPACKET)
@@ -224,7 +229,7 @@ static long make_pair(struct machine *m, struct task *t)
         s[i]->state = SOCKET_CONNECTED;
         s[i]->local.ss_family = s[i]->remote.ss_family = AF_UNIX;
         s[i]->local_size = s[i]->remote_size = 2;
-        fd[i] = (int)socket_install(m, t, s[i], t->arg[1]);
+        socket_open(s[i], t->arg[1]);
     }
     s[0]->peer = s[1];
     s[1]->peer = s[0];
@@ -232,7 +237,7 @@ static long make_pair(struct machine *m, struct task *t)
         s[i]->target = s[i]->peer;
         s[i]->peer = NULL;
     }
-    return user_put(m, t, t->arg[3], fd, sizeof fd) ? 0 : -EFAULT;
+    return file_install_pair(m, t, s[0]->file, s[1]->file, t->arg[1] & SOCK_CLOEXEC, t->arg[3]);
 }
 
 static struct socket *socket_of(const struct task *t, int64_t fd, long *error)

@@ -338,6 +338,8 @@ long accept_call(struct machine *m, struct task *t, struct socket *s, int64_t fl
 {
     if (s->state != SOCKET_LISTENING)
         return s->is_strict && s->type == SOCK_DGRAM ? -EOPNOTSUPP : -EINVAL;
+    if (descriptors_are_full(m, t->process))
+        return -EMFILE;
     if (!t->begun)
         inside_socket_claim(m, s, NULL);
     if (!connection_waits(m, s)) {

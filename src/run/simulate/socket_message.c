@@ -292,11 +292,15 @@ static bool rights_put(struct machine *m, struct task *t, struct msghdr *h, stru
         h->msg_controllen = 0;
         return true;
     }
-    for (size_t i = 0; i < all; i++)
-        if (count < room)
-            control.fd[HEAD + count++] = (int)file_install(m, t->process, r->file[i], close_on_exec, 0);
-        else
+    for (size_t i = 0; i < all; i++) {
+        if (count == room) {
             file_release(m, r->file[i]);
+            continue;
+        }
+        const long fd = file_install(m, t->process, r->file[i], close_on_exec, 0);
+        if (fd >= 0)
+            control.fd[HEAD + count++] = (int)fd;
+    }
     if (count < all)
         h->msg_flags |= MSG_CTRUNC;
     free(r);

@@ -80,6 +80,8 @@ static long open_path(struct machine *m, struct task *t, int64_t at, const char 
     struct walk w;
     if (!path)
         return -EFAULT;
+    if (descriptors_are_full(m, t->process))
+        return -EMFILE;
     if (flags & O_PATH && m->version >= SIMULATOR_LINUX)
         flags &= O_PATH | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW;
     if ((flags & O_TMPFILE) == O_TMPFILE) {
