@@ -80,6 +80,34 @@ scene orphan 0 '(DRD_NODE=n1 ./node apply & echo $! >n1.pid); die n1' record
 is crash
 [ "$fingerprint" = "$apply" ] || wrong "an orphan's crash has another fingerprint"
 
+# Before Linux 6.15, only the shim can tell how a reaped process ended. This parent ignores SIGCHLD, and so leaves no zombie.
+cat >old_kernel.c <<'EOT'
+#include <errno.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int ioctl(int fd, unsigned long request, void *argument)
+{
+    const int asks_pidfd = (request & 0xffff) == 0xff0b;
+    return asks_pidfd ? errno = ENOTTY, -1 : syscall(SYS_ioctl, fd, request, argument);
+}
+EOT
+cc -shared -fPIC -o old_kernel.so old_kernel.c
+reaped() {
+    printf '%s\n' '. ./scene.inc' "env --ignore-signal=CHLD /usr/bin/python3 -S -c 'import subprocess, sys
+node = subprocess.Popen(sys.argv[1:]); print(node.pid, flush=True); node.wait()' env DRD_NODE=n1 ./node $1 >n1.pid &" \
+        "await test -s n1.pid -a -e n1.ready; $2; wait" >scene.sh
+    run=reaped.drd
+    expect 0 env LD_PRELOAD="$PWD/old_kernel.so" "$drd" record --timeout 60 -o $run -- sh scene.sh
+}
+for how in trap blocked handled assert pipe; do
+    reaped $how ': >go'
+    is crash
+done
+for signal in KILL TERM ABRT FPE PIPE; do
+    reaped live "kill -$signal \$(cat n1.pid)"
+    is ''
+done
+
 # The parent outlives the recording, because only a new kernel keeps this status after the zombie is gone.
 scene pipe 124 'unwaited n1 pipe; die n1; echo $parents >parent; exit 124' record
 kill "$(cat parent)"

@@ -25,6 +25,20 @@ static void on_stop(int signal)
     abort();
 }
 
+/* A crash handler prints its words, and lets the signal come again. */
+static void on_crash(int signo)
+{
+    signal(signo, SIG_DFL);
+    raise(signo);
+}
+
+static void signals_block(void)
+{
+    sigset_t all;
+    sigfillset(&all);
+    sigprocmask(SIG_BLOCK, &all, NULL);
+}
+
 int main(int argc, char **argv)
 {
     const char *how = argc > 1 ? argv[1] : "";
@@ -46,6 +60,14 @@ int main(int argc, char **argv)
         apply();
     if (!strcmp(how, "compact"))
         compact();
+    if (!strcmp(how, "blocked"))
+        signals_block();
+    if (!strcmp(how, "trap") || !strcmp(how, "blocked"))
+        __builtin_trap();
+    if (!strcmp(how, "handled"))
+        signal(SIGFPE, on_crash);
+    if (!strcmp(how, "handled"))
+        raise(SIGFPE);
     if (!strcmp(how, "kill"))
         raise(SIGKILL);
     int ends[2];

@@ -18,11 +18,14 @@ struct kernel_sigaction signal_actions[65];
 #define BIT(signo) (1ull << ((signo) - 1))
 /* Signals that the shim lives by, also where the program believes them blocked (self.blocked). SIGURG is the one by which a thread is
  * interrupted: whatever else it says waits until the program wants to hear of it, see put_off. */
-#define NEVER_BLOCKED (BIT(SIGSYS) | BIT(SIGSEGV) | BIT(SIGBUS) | BIT(SIGTRAP) | BIT(SIGURG))
+#define NEVER_BLOCKED (BIT(SIGSYS) | FAULTS | BIT(SIGURG))
+#define FAULTS (BIT(SIGSEGV) | BIT(SIGBUS) | BIT(SIGILL) | BIT(SIGFPE) | BIT(SIGTRAP))
+/* The other signals that a process brings on itself, and that end it by default: see on_fatal. */
+#define FATAL (BIT(SIGABRT) | BIT(SIGPIPE) | BIT(SIGXCPU) | BIT(SIGXFSZ))
 
 static bool is_fault(int signo)
 {
-    return signo == SIGSEGV || signo == SIGBUS || signo == SIGILL || signo == SIGFPE || signo == SIGTRAP;
+    return FAULTS & BIT(signo);
 }
 
 static bool has_handler(const struct kernel_sigaction *a)
@@ -38,7 +41,8 @@ static uint64_t *frame_mask(ucontext_t *frame)
 /* Only a new kernel keeps the status of an orphan for the recorder. The child of a vfork has its parent's slot. */
 static void death_note(int signo)
 {
-    if (shim_world == WORLD_LIVE && !simulated && stream.slot && (long)stream.slot->pid == RAW(SYS_getpid))
+    const bool is_recorded = shim_world == WORLD_LIVE && !simulated && stream.slot && stream.slot->state != SPOOL_INCOMPLETE;
+    if (is_recorded && (long)stream.slot->pid == RAW(SYS_getpid))
         __atomic_store_n(&stream.slot->status, signo, __ATOMIC_RELEASE);
 }
 
@@ -51,6 +55,7 @@ static void frame_interrupt(ucontext_t *frame)
 }
 
 static void handler_run(int signo, siginfo_t *info, ucontext_t *frame);
+static void action_install(int signo);
 
 /* There is no room for the handler's frame. Then SIGSEGV comes, whose handler may have a stack of its own: force_sigsegv in the kernel's
  * kernel/signal.c. */
@@ -70,10 +75,12 @@ static void handler_reset(int signo)
 {
     const struct kernel_sigaction standard = {SIG_DFL, SA_RESTORER, shim_restorer, 0};
     const bool is_ours = signo == SIGSYS || signo == SIGSEGV || signo == SIGBUS || signo == SIGTRAP;
-    const bool is_kept = is_ours && (!simulated || simulated->keeps_faults);
+    const bool is_kept = signo == SIGILL || signo == SIGFPE || (is_ours && (!simulated || simulated->keeps_faults));
     signal_actions[signo].handler = SIG_DFL;
     simulated_dispositions();
-    if (shim_world != WORLD_TRACE && !is_kept)
+    if (FATAL & BIT(signo))
+        action_install(signo);
+    else if (shim_world != WORLD_TRACE && !is_kept)
         RAW(SYS_rt_sigaction, signo, &standard, 0, 8);
 }
 
@@ -152,8 +159,6 @@ void signals_sending(const struct call *call)
     struct thread *receiver = (int)call->arg[2] == SIGURG ? loader_thread_of((uint32_t)call->arg[1]) : NULL;
     if (receiver && has_handler(&signal_actions[SIGURG]) && (int)call->arg[0] == RAW(SYS_getpid))
         receiver->is_owed_urgent = true;
-    if ((int)call->arg[2] == SIGABRT && signal_actions[SIGABRT].handler == SIG_DFL && (int)call->arg[0] == RAW(SYS_getpid))
-        death_note(SIGABRT);
 }
 
 /* It arrives when the thread has left the shim's handler. */
@@ -321,6 +326,7 @@ static void put_off(int signo, siginfo_t *info, ucontext_t *frame)
 /* Of the signals that the shim keeps open: what was sent while the program blocks it. */
 static siginfo_t held[32] LARGE;
 static uint64_t held_signals;
+static uintptr_t faulted_at; /* the instruction of the latest fault that went to a handler */
 
 static void hold(int signo, const siginfo_t *info)
 {
@@ -332,8 +338,18 @@ static void hold(int signo, const siginfo_t *info)
 static void standard_end(int signo)
 {
     struct kernel_sigaction standard = {SIG_DFL, SA_RESTORER, shim_restorer, 0};
+    death_note(signo);
     RAW(SYS_rt_sigaction, signo, &standard, 0, 8);
     thread_kill(signo);
+    death_note(-1); /* PID 1 of a namespace survives: pid_namespaces(7). */
+}
+
+/* Stands in for the default action of the FATAL signals, so that the recorder learns of the death. */
+static void on_fatal(int signo, siginfo_t *info, void *context)
+{
+    (void)info;
+    (void)context;
+    standard_end(signo);
 }
 
 /* The program has opened some: one of them comes now. */
@@ -471,6 +487,7 @@ void signals_fault(int signo, siginfo_t *info, void *context)
     if (is_fatal_access && info->si_code > 0 && shim_world == WORLD_LIVE && !simulated)
         fault_hand_over((uintptr_t)info->si_addr);
     if (has_handler(&signal_actions[signo]) && !(self.blocked & BIT(signo))) { /* a fault that is blocked ends the process: signal(7) */
+        faulted_at = signo == SIGTRAP ? 0 : frame_pc(frame);
         handler_run(signo, info, frame);
         return;
     }
@@ -525,12 +542,12 @@ void signals_install(void)
     kernel_handler(SIGSYS, gate_trap, SA_NODEFER, 0);
     kernel_handler(SIGSEGV, signals_fault, SA_NODEFER, 0);
     kernel_handler(SIGBUS, signals_fault, SA_NODEFER, 0);
+    kernel_handler(SIGFPE, signals_fault, SA_NODEFER, 0);
+    kernel_handler(SIGILL, signals_fault, SA_NODEFER, 0);
     kernel_handler(SIGTRAP, signals_fault, SA_NODEFER, ~0ull); /* it may wait there: see interrupt.c */
     kernel_handler(SIGURG, on_signal, SA_RESTART, ~0ull);
-    if (shim_world == WORLD_TRACE) { /* where a fault ends the program its stack is read */
-        kernel_handler(SIGFPE, signals_fault, SA_NODEFER, 0);
-        kernel_handler(SIGILL, signals_fault, SA_NODEFER, 0);
-    }
+    for (uint64_t left = simulated ? 0 : FATAL; left; left &= left - 1)
+        action_install(__builtin_ctzll(left) + 1);
 }
 
 /* What the program inherited: handlers never, ignored and blocked signals yes. */
@@ -549,14 +566,14 @@ void signals_init(uint64_t ignored, uint64_t blocked)
 static void action_install(int signo)
 {
     const struct kernel_sigaction *a = &signal_actions[signo];
-    if (signo == SIGSYS || signo == SIGSEGV || signo == SIGBUS || signo == SIGTRAP)
+    if (signo == SIGSYS || is_fault(signo))
         return;
-    if (is_fault(signo) && has_handler(a)) {
-        kernel_handler(signo, signals_fault, SA_NODEFER | SA_ONSTACK, 0);
-        return;
-    }
     if (shim_world == WORLD_TRACE || (signo == SIGURG && !has_handler(a)))
         return;
+    if (FATAL & BIT(signo) && a->handler == SIG_DFL && !simulated) {
+        kernel_handler(signo, on_fatal, SA_NODEFER | SA_RESTART, ~BIT(signo));
+        return;
+    }
     if (has_handler(a)) {
         kernel_handler(signo, on_signal, (a->flags & (SA_NOCLDSTOP | SA_NOCLDWAIT | SA_ONSTACK)) | (signo == SIGURG ? SA_RESTART : 0),
                        ~0ull);
@@ -566,7 +583,7 @@ static void action_install(int signo)
     RAW(SYS_rt_sigaction, signo, &plain, 0, 8);
 }
 
-#define OURS (BIT(SIGSEGV) | BIT(SIGBUS) | BIT(SIGTRAP) | BIT(SIGURG))
+#define OURS (FAULTS | BIT(SIGURG))
 
 /* SIGSYS goes with them, but where it is sent to the next program before its shim is there. */
 static uint64_t passed_on(void)
@@ -695,6 +712,9 @@ long signals_return(struct call *call)
     self.blocked = *frame_mask(call->frame) & NEVER_BLOCKED;
     *frame_mask(call->frame) &= ~NEVER_BLOCKED;
     mask_take_effect(call->frame);
+    /* A crash handler raises its signal again. A fault comes again by itself, and then with its address. */
+    if (frame_pc(call->frame) != faulted_at)
+        release_held(call->frame);
     return 0;
 }
 
