@@ -92,12 +92,13 @@ int ioctl(int fd, unsigned long request, void *argument)
 }
 EOT
 cc -shared -fPIC -o old_kernel.so old_kernel.c
+# reaped HOW SCRIPT [STATUS]
 reaped() {
     printf '%s\n' '. ./scene.inc' "env --ignore-signal=CHLD /usr/bin/python3 -S -c 'import subprocess, sys
 node = subprocess.Popen(sys.argv[1:]); print(node.pid, flush=True); node.wait()' env DRD_NODE=n1 ./node $1 >n1.pid &" \
         "await test -s n1.pid -a -e n1.ready; $2; wait" >scene.sh
     run=reaped.drd
-    expect 0 env LD_PRELOAD="$PWD/old_kernel.so" "$drd" record --timeout 60 -o $run -- sh scene.sh
+    expect "${3-0}" env LD_PRELOAD="$PWD/old_kernel.so" "$drd" record --timeout 60 -o $run -- sh scene.sh
 }
 for how in trap blocked handled assert pipe; do
     reaped $how ': >go'
@@ -107,6 +108,9 @@ for signal in KILL TERM ABRT FPE PIPE; do
     reaped live "kill -$signal \$(cat n1.pid)"
     is ''
 done
+reaped live 'kill -SEGV $(cat n1.pid); wait; exit 1' 1
+title '^error: .* exited with status 1'
+lacks 'crash'
 
 # The parent outlives the recording, because only a new kernel keeps this status after the zombie is gone.
 scene pipe 124 'unwaited n1 pipe; die n1; echo $parents >parent; exit 124' record

@@ -195,10 +195,11 @@ static void see_pause(struct collector *c, const struct life *life, const struct
 static void see_signal(struct collector *c, int64_t pid, const struct sent_signal *signal)
 {
     const bool is_pause = signal->number == SIGSTOP || signal->number == SIGCONT;
-    if (!is_pause && !asks_to_end(signal->number))
+    struct process_state *target = map_get(&c->by_pid, pid_key(signal->sender, pid < 0 ? -pid : pid));
+    const bool mimics_crash = target && trace_is_crash(target->status) && WTERMSIG(target->status) == signal->number;
+    if (!is_pause && !asks_to_end(signal->number) && !mimics_crash)
         return;
 
-    struct process_state *target = map_get(&c->by_pid, pid_key(signal->sender, pid < 0 ? -pid : pid));
     if (target && signal->number == SIGSTOP)
         target->stopped = signal->at.time;
     const bool is_server = target && collector_is_server(c, target->life->main);
