@@ -90,15 +90,27 @@ static uint16_t *owner_place(const struct address *a, bool adds)
 
 void datagrams_own(int fd)
 {
-    if (!socket_is_datagram(fd))
+    if (simulated)
+        return;
+    const struct address own = address_ask(SYS_getsockname, fd);
+    if (own.local.sun_family != AF_UNIX && !socket_is_datagram(fd))
         return;
     if (!stream.run->has_inboxes && !room_take(&stream.run->inboxes, sizeof stream.run->inboxes))
         return;
     stream.run->has_inboxes = true;
-    const struct address own = address_ask(SYS_getsockname, fd);
     uint16_t *owner = owner_place(&own, true);
     if (owner)
         *owner = (uint16_t)stream.slot->node;
+}
+
+uint32_t unix_address_owner(const void *address, uint32_t length)
+{
+    struct address a = {.bytes = {0}, .length = length};
+    if (!stream.run->has_inboxes || length > sizeof a.local)
+        return 0;
+    memcpy(a.bytes, address, length);
+    const uint16_t *owner = is_ip(&a) ? NULL : owner_place(&a, false);
+    return owner ? *owner : 0;
 }
 
 /* A socket gets its port at its first send, and the reply may be sent before that call returns. */

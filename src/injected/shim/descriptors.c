@@ -117,9 +117,14 @@ static bool is_cut_for_good(uint16_t port)
     return is_cut(port);
 }
 
-static void fault_note(const char *what, int fd, uint16_t port)
+static uint32_t peer_node(const struct descriptor *d)
 {
-    const char *peer = stream.run->node[stream.run->port_owner[port]];
+    return d->connected == PEER_PORT ? stream.run->port_owner[d->peer] : d->peer;
+}
+
+static void fault_note(const char *what, int fd, uint32_t node)
+{
+    const char *peer = stream.run->node[node];
     uint8_t *p = stream_event(TRACE_FAULT, 3, 32 + SPOOL_NAME);
     if (p)
         stream_publish(put_text(pack_int(put_text(p, what), fd), peer));
@@ -128,8 +133,8 @@ static void fault_note(const char *what, int fd, uint16_t port)
 static void cut(int fd)
 {
     RAW(SYS_shutdown, fd, SHUT_RDWR);
-    fault_note("cut", fd, descriptors[fd].peer_port);
-    descriptors[fd].connected = 0;
+    fault_note("cut", fd, peer_node(&descriptors[fd]));
+    descriptors[fd].connected = PEER_NONE;
 }
 
 void faults_apply(void)
@@ -141,7 +146,7 @@ void faults_apply(void)
     else
         long_way_clear(LONG_WAY_CUT);
     for (int fd = 0; fd <= highest; fd++)
-        if (descriptors[fd].connected && is_cut(descriptors[fd].peer_port))
+        if (descriptors[fd].connected && is_cut_from(peer_node(&descriptors[fd])))
             cut(fd);
     __atomic_store_n(&stream.slot->cut_seen, faults_seen, __ATOMIC_RELEASE);
 }
@@ -151,13 +156,13 @@ HOT long faults_refuse(const struct call *call)
 {
     uint8_t address[128] = {0};
     size_t length = (size_t)call->arg[2];
-    if (call->nr != SYS_connect || !faults_seen || length > sizeof address || length < sizeof(struct sockaddr_in))
+    if (call->nr != SYS_connect || !faults_seen || length > sizeof address || shim_copy(address, (void *)call->arg[1], length))
         return 0;
-    if (shim_copy(address, (void *)call->arg[1], length) || !port_of(address) || !is_cut(port_of(address)))
+    const uint16_t port = length < sizeof(struct sockaddr_in) ? 0 : port_of(address);
+    const uint32_t peer = port ? stream.run->port_owner[port] : unix_address_owner(address, (uint32_t)length);
+    if (!is_cut_from(peer) || socket_is_datagram((int)call->arg[0]))
         return 0;
-    if (socket_is_datagram((int)call->arg[0]))
-        return 0;
-    fault_note("refuse", (int)call->arg[0], port_of(address));
+    fault_note("refuse", (int)call->arg[0], peer);
     return -ECONNREFUSED;
 }
 
@@ -180,15 +185,26 @@ static void connection_event(int fd, int role, const void *peer, uint32_t peer_l
         stream_publish(put_address(put_address(pack_int(pack_int(p, fd), role), local, length), peer, peer_length));
 }
 
+/* The end of a Unix stream that connects has no address, but the kernel knows its process: unix(7). 0: no node. */
+static uint16_t unix_peer_node(int fd)
+{
+    struct ucred peer = {0};
+    uint32_t length = sizeof peer;
+    if (simulated || !stream.slot->node || program_socket_option(fd, SO_PEERCRED, &peer, &length) || peer.pid <= 0)
+        return 0;
+    return (uint16_t)start_node_of((uint32_t)peer.pid);
+}
+
 static void connected_note(int fd, uint16_t port)
 {
-    if (fd >= DESCRIPTORS || !port)
+    const uint16_t peer = port ? port : unix_peer_node(fd);
+    if (fd >= DESCRIPTORS || !peer)
         return;
-    descriptors[fd].connected = 1;
-    descriptors[fd].peer_port = port;
+    descriptors[fd].connected = port ? PEER_PORT : PEER_NODE;
+    descriptors[fd].peer = peer;
     if (fd > highest)
         highest = fd;
-    if (is_cut_for_good(port))
+    if (port ? is_cut_for_good(port) : is_cut_from(peer))
         cut(fd);
 }
 

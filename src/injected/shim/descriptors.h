@@ -8,16 +8,18 @@
 
 enum waits { WAITS_UNKNOWN, WAITS_NEVER, WAITS_PERHAPS };
 
+enum peer_kind { PEER_NONE, PEER_PORT, PEER_NODE };
+
 struct descriptor {
-    uint8_t waits;  /* enum waits, found out at first use */
-    bool is_file;   /* or a directory or block device; found out with `waits` */
-    uint16_t own;   /* == `sharings`: this process alone has the open file, and by this number alone */
-    uint32_t modes; /* of the run, when `waits` was found out */
-    uint8_t connected;
-    bool has_sent;      /* with a call that can name a destination */
-    uint16_t peer_port; /* of a TCP connection, host byte order */
-    uint32_t unmapped;  /* mapped.c */
-    uint32_t apart;     /* common.c */
+    uint8_t waits;     /* enum waits, found out at first use */
+    bool is_file;      /* or a directory or block device; found out with `waits` */
+    uint16_t own;      /* == `sharings`: this process alone has the open file, and by this number alone */
+    uint32_t modes;    /* of the run, when `waits` was found out */
+    uint8_t connected; /* enum peer_kind */
+    bool has_sent;     /* with a call that can name a destination */
+    uint16_t peer;     /* the port of a TCP connection, in host byte order, or the node of a Unix stream */
+    uint32_t unmapped; /* mapped.c */
+    uint32_t apart;    /* common.c */
 };
 extern struct descriptor descriptors[DESCRIPTORS] __attribute__((visibility("hidden")));
 

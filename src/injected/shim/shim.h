@@ -740,7 +740,8 @@ bool faults_separate(uint32_t peer);         /* nothing passes from this node to
 
 /* datagrams.c */
 bool socket_is_datagram(int fd);
-void datagrams_own(int fd); /* The socket has got its address. */
+void datagrams_own(int fd); /* The socket has got its address. Unix streams have an owner too. */
+uint32_t unix_address_owner(const void *address, uint32_t length); /* 0: no node has it */
 bool datagrams_drop(const struct call *call, long *result); /* false: the call is still to be made */
 
 /* vdso.c */
@@ -875,6 +876,7 @@ const char *environment_get(const char *name);  /* at the start only: the progra
 const char *environment_kept(const char *name); /* of what the shim needs: as it was at the start */
 uint32_t start_claim_node(const char *name);    /* 0: unnamed, or no more */
 uint64_t start_pid_namespace(void);
+uint32_t start_node_of(uint32_t pid); /* 0: that process belongs to no node */
 void start_pid_namespace_inherited(uint64_t inode); /* from the program that this process was; 0: not known */
 void start_child(void);                             /* first of all, in each new process */
 bool start_is_wanted(const char *program, const char *node); /* --only */

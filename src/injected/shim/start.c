@@ -165,6 +165,12 @@ static uint32_t slot_of(uint32_t pid, uint64_t here, uint32_t own)
     return 0;
 }
 
+uint32_t start_node_of(uint32_t pid)
+{
+    const uint32_t process = slot_of(pid, start_pid_namespace(), 0);
+    return process ? stream.run->process[process].node : 0;
+}
+
 struct ancestry {
     uint32_t parent;       /* the process this program was before exec, or the one that started it; 0: none is recorded */
     bool same_pid;         /* the former */

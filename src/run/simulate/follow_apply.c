@@ -5,6 +5,7 @@
 #include "simulate/pipe.h"
 #include "simulate/process.h"
 #include "simulate/signals.h"
+#include "simulate/socket.h"
 #include "simulate/steps.h"
 #include "simulate/tree.h"
 
@@ -319,6 +320,7 @@ static bool apply_named(struct follow *f, struct lane *l, struct task *t, const 
     case TRACE_THREAD_EXIT: apply_thread_exit(f, t); return true;
     case TRACE_SIGNAL: apply_signal(f, t, event); return true;
     case TRACE_CONNECTION: return connection_apply(f, l, t, event);
+    case TRACE_FAULT: socket_cut_recorded(f->m, file_of(t, event->field[1])); return true;
     case TRACE_INCOMPLETE: return follow_fail(f, l, event, "recording ended there");
     case TRACE_UNHANDLED: return !trace_unhandled(event) || follow_fail(f, l, event, "a system call that the simulator does not support");
     default: return true;

@@ -25,7 +25,8 @@ bool socket_blocks(struct machine *m, struct task *t, const struct file *f, bool
 
 void sockets_power_off(struct machine *m, uint32_t node); /* before its processes end */
 void sockets_power_on(struct machine *m, uint32_t node);
-void socket_cut(struct machine *m); /* break what is cut */
+void socket_cut(struct machine *m);                          /* break what is cut */
+void socket_cut_recorded(struct machine *m, struct file *f); /* The shim has cut this connection; `f` may be NULL. */
 void sockets_fresh(struct machine *m, void (*reseed)(const struct machine *, struct chance *));
 void sockets_reset(struct machine *m, uint32_t a, uint32_t b);
 void sockets_hold(struct machine *m, uint32_t from, uint32_t to); /* what is on its way does not come through a cut */

@@ -33,12 +33,12 @@ static bool is_lost(struct machine *m, struct socket *s, const struct socket *ta
 
 static long deliver(struct machine *m, struct socket *s, struct socket *target, struct given *g)
 {
-    const bool network = s->family != AF_UNIX;
     m->datagrams |= target && s->node && target->node && s->node != target->node;
     recovery_note_message(m, s->node, target ? target->node : 0);
     if (!target || target->is_dead)
         return (long)g->size;
-    if (!network && target->queued >= WINDOW)
+    const bool network = socket_meets_faults(m, s, target->node);
+    if (s->family == AF_UNIX && target->queued >= WINDOW)
         return -EAGAIN;
     if (target->queued >= WINDOW || step_drop(m->asking) || (network && is_lost(m, s, target)))
         return (long)g->size;

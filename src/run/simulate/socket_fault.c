@@ -7,7 +7,7 @@
 /* A strict socket still has a connection when its peer is gone, until it learns of that. */
 static bool has_connection(const struct machine *m, const struct socket *s)
 {
-    if (s->type == SOCK_DGRAM || s->family == AF_UNIX)
+    if (s->type == SOCK_DGRAM || !socket_meets_faults(m, s, stream_peer_node(s)))
         return false;
     const bool is_made = s->state == SOCKET_CONNECTED || (s->state == SOCKET_CONNECTING && !s->error);
     return s->peer || (s->is_strict && is_made && !s->tcp.is_aborted && !(s->no_write && end_is_here(m, s)));
@@ -33,6 +33,16 @@ void socket_cut(struct machine *m)
             connection_break(m, s);
 }
 
+void socket_cut_recorded(struct machine *m, struct file *f)
+{
+    struct socket *s = f && f->kind == &file_socket ? f->state : NULL;
+    if (!s || s->family != AF_UNIX)
+        return;
+    shut(m, s, SHUT_RDWR);
+    if (s->peer)
+        shut(m, s->peer, SHUT_RDWR);
+}
+
 static void connection_hold(struct machine *m, struct socket *s)
 {
     size_t held = 0;
@@ -46,7 +56,7 @@ static void connection_hold(struct machine *m, struct socket *s)
         s->end_arrives = NEVER;
         s->held_end = true;
     }
-    if (s->is_strict && s->peer)
+    if (socket_is_tcp(s) && s->peer)
         tcp_retransmit(m, s->peer, held);
 }
 

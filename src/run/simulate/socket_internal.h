@@ -126,6 +126,14 @@ static inline bool socket_is_tcp(const struct socket *s)
     return s->is_strict && socket_is_ip(s) && s->type == SOCK_STREAM;
 }
 
+/* Whether the faults of the network apply between the socket and the node `peer`. A Unix socket between two nodes stands
+ * for a network. A recording names the Unix streams that were cut: socket_cut_recorded. */
+static inline bool socket_meets_faults(const struct machine *m, const struct socket *s, uint32_t peer)
+{
+    const bool joins_nodes = s->node && peer && s->node != peer;
+    return s->family != AF_UNIX || (joins_nodes && m->version >= SIMULATOR_RUNTIMES && !m->follow);
+}
+
 /* ---- socket.c ---- */
 long socket_error_take(struct socket *s); /* -errno or 0; an error is reported once */
 struct socket *socket_create(struct machine *m, const struct process *p, int family, int type);

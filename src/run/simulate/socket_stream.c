@@ -98,7 +98,7 @@ void send_chunk(struct machine *m, struct socket *from, struct socket *to, struc
     struct chunk *c = xmalloc(sizeof *c + size);
     bool ordered = to->type != SOCK_DGRAM;
     struct plan_step *waits = from->service ? NULL : step_waits(m, m->asking);
-    bool held = waits || (ordered && from->family != AF_UNIX && fault_is_held(m, from->node, to->node));
+    bool held = waits || (ordered && socket_meets_faults(m, from, to->node) && fault_is_held(m, from->node, to->node));
     uint64_t when = held ? NEVER : machine_now(m) + delay_between(m, from, to) + step_delay(m->asking);
     const uint64_t work = ordered ? jvm_send_time(m, size) : 0, begins = when < to->latest ? to->latest : when;
     if (work && begins != NEVER)
@@ -296,7 +296,7 @@ void stream_end(struct machine *m, struct socket *s)
     struct socket *peer = s->peer;
     if (!peer || peer->end_arrives != NEVER)
         return;
-    if (peer->waits_for || (s->family != AF_UNIX && fault_is_held(m, s->node, peer->node))) {
+    if (peer->waits_for || (socket_meets_faults(m, s, peer->node) && fault_is_held(m, s->node, peer->node))) {
         peer->held_end = true;
         peer->peer_node = s->node;
         return;
