@@ -5,7 +5,8 @@
 #   sh tests/run.sh --land              the check of a change, in twenty minutes: the build with -Werror, the quick tests,
 #                    formatters and linters, and the long tests that tests/land.txt describes. CI runs this.
 #   sh tests/run.sh --all [CTEST OPTION]...    the check of a release: every test and the quickstart; then the unit tests, fuzz
-#                    corpora and simulated programs again with AddressSanitizer and UBSan. It updates tests/costs.txt.
+#                    corpora and simulated programs again with AddressSanitizer and UBSan, which also watch the commands
+#                    that read the tests' runs. It updates tests/costs.txt.
 # Under --land and --all, a skipped test fails unless tests/skips.txt lists it.
 # BUILD=DIRECTORY puts the build elsewhere than build/.
 set -eu
@@ -29,7 +30,7 @@ case ${1-} in
     mode=land
     ;;
 --begin) packages_need $(packages_of git); tool land.py --begin; exit ;;
---help | -h) sed -n '2,10s/^# //p' "$0"; exit ;;
+--help | -h) sed -n '2,11s/^# //p' "$0"; exit ;;
 esac
 build=${BUILD:-build}
 jobs=$(nproc)
@@ -140,6 +141,8 @@ if [ $mode = all ]; then
     step "Build with sanitizers in $build-asan" build_targets "$build-asan" checked
     # Leaks at exit are a finding too; libraries of others are not ours to judge.
     ASAN_OPTIONS=detect_leaks=1 tests "$build-asan" -L 'unit|fuzz|world' -LE style || failed="$failed sanitizers"
+    echo "Read the tests' runs with sanitizers ($(($(date +%s) - began)) s since the beginning)"
+    tool sanitize_runs.py "$build-asan" traces tests/compat "$build/tests/scratch" || failed="$failed sanitized-runs"
 fi
 
 took=$(($(date +%s) - began))
