@@ -65,6 +65,7 @@ struct cluster {
     const char *protocol;
     bool is_inside; /* The nodes share the process of the test. */
     bool shows_messages, shows_state, shows_disk, shows_members;
+    bool has_crashes; /* A crash is the failure, and so hides a stall. */
     uint32_t group;
     unsigned bugs, losses; /* in percent */
     char members[LOG][NODES * 2 * 26];
@@ -473,7 +474,7 @@ static void start(struct cluster *c, struct node *n)
     n->is_silent = false;
     n->role = DRD_FOLLOWER;
     n->commit = n->snapshot;
-    if (errs(c) || errs(c))
+    if (happens(c, 2 * c->bugs))
         n->term = n->last = n->commit = n->snapshot = 0;
     if (c->is_inside) {
         tell(c, n, (struct raft_fact){.kind = RAFT_FACT_START, .text = "", .is_same_cluster = happens(c, 50)});
@@ -496,7 +497,8 @@ static void start(struct cluster *c, struct node *n)
 static void process_stop(struct cluster *c, struct node *n)
 {
     struct life *l = n->life;
-    const int status = PICK(c, int, 0, 1 << 8, SIGKILL, SIGKILL, SIGKILL, SIGTERM, SIGTERM, SIGSEGV, SIGABRT, -1);
+    const int status = c->has_crashes ? PICK(c, int, 0, 1 << 8, SIGKILL, SIGTERM, SIGSEGV, SIGABRT, -1)
+                                      : PICK(c, int, SIGKILL, SIGKILL, SIGTERM);
     if (status == SIGABRT)
         print(c, l, "server: raft.c:71: apply: Assertion `index <= last' failed.\n");
     if (status == 1 << 8)
@@ -523,7 +525,7 @@ static void stop(struct cluster *c, struct node *n)
 
 static void stop_all(struct cluster *c, struct node *n)
 {
-    const uint64_t gap = PICK(c, uint64_t, 0, 3 * SECOND); /* Without a gap, it looks like a teardown. */
+    const uint64_t gap = PICK(c, uint64_t, 0, 3, 8) * SECOND; /* Without a gap, it looks like a teardown. */
     for (size_t i = 0; i < c->nodes; i++, c->now += gap)
         stop(c, &c->node[(size_t)(n - c->node + i) % c->nodes]);
 }
@@ -626,6 +628,7 @@ static void cluster_begin(struct cluster *c)
     c->shows_state = happens(c, 70);
     c->shows_disk = happens(c, 40);
     c->shows_members = happens(c, 70);
+    c->has_crashes = happens(c, 35);
     c->group = happens(c, 10);
     c->bugs = PICK(c, unsigned, 0, 0, 0, 1, 5);
     life_begin(c, (char *)"drd", 1);
@@ -658,7 +661,7 @@ static void test_end(struct cluster *c, struct store *s)
 {
     struct life *script = &c->life[SCRIPT];
     const int status = PICK(c, int, 0, 0, 1 << 8, 1 << 8, 1 << 8, 2 << 8, 124 << 8, SIGKILL, SIGSEGV, -1);
-    if (happens(c, 15))
+    if (happens(c, 35))
         stop_all(c, c->node);
     c->now += PICK(c, uint64_t, 0, 0, 1, 6, 40) * SECOND;
     if (status)

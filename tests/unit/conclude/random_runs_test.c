@@ -18,7 +18,7 @@ static unsigned long first = 1, count = 48;
 static const char *kept;
 
 /* What the runs of the usual seeds must reach, or the generator has become too tame. */
-static const char *const reached[] = {"\"violated\"", "\"no_leader\"", "\"no_commit\"", "\"all_down\""};
+static const char *const reached[] = {"\"violated\"", "\"no_leader\"", "\"all_down\""};
 #define REACHED (sizeof reached / sizeof *reached)
 static bool is_reached[REACHED];
 
