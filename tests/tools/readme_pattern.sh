@@ -6,6 +6,8 @@
 sed -E '/^    (\$|    SELECT|    \)|NEW| *-->)/b
     /^    /!b
     s/\b(term|index|commits|failed in|before: failed|of) [0-9-]+/\1 .../g
+    s/^(    Result: .* at index) .*/\1 .../
+    s/^      n3 committed .*/    .../
     s/\bn[12] (committed|leads)/... \1/g
     s/ [0-9]\.[0-9]+  / ... /
     s/0x[0-9A-F]+/.../

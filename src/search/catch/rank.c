@@ -120,8 +120,9 @@ static bool fails_under_stress(const struct catch_test *t, const struct catch_fa
  * the simulator chooses, since no difference between its world and the real one takes part. */
 static bool is_only_under_drd(const struct catch *c, const struct catch_failure *f)
 {
-    /* A native run shows only the command's status, so it says nothing about a crash that the command tolerates. */
-    if (f->result.kind == TRIAGE_CRASH && !f->result.red)
+    /* A native run shows only the command's status, so it says nothing about a crash that the command tolerates,
+     * or about a test that was cut off. */
+    if ((f->result.kind == TRIAGE_CRASH || f->result.kind == TRIAGE_CHECK) && !f->result.red)
         return false;
 
     const struct catch_test *t = &c->test[f->test];

@@ -3,6 +3,7 @@
 No cell may be green, and a healthy program is green in all of them. If the recipe reads known.txt, the program has the
 listed bug too, so that it could hide the new failure.
 """
+import concurrent.futures
 import itertools
 import json
 import os
@@ -15,6 +16,7 @@ import rafts
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 PATIENCE = 600  # seconds for one cell
+JOBS = 3  # Most cells only wait.
 NO_SUCCESS = {1, 2, 124, 125}
 
 # These lines are a whole cluster, so a busy machine cannot change what happens. n3 commits $1.
@@ -214,18 +216,15 @@ class Cell:
 def check(drd, scratch, source):
     """Prints each wrong cell, and returns the numbers of wrong cells and of all cells."""
     tools = Tools(drd, scratch / "tools")
-    cells = list(itertools.product(KINDS, RECIPES, (False, True)))
+    choices = itertools.product(KINDS, RECIPES, (False, True))
+    cells = [Cell(tools, scratch / f"cell{number}", source, *choice) for number, choice in enumerate(choices)]
     wrong = 0
-    for number, choice in enumerate(cells):
-        cell = Cell(tools, scratch / f"cell{number}", source, *choice)
-        try:
-            problem = cell.problem()
-        except subprocess.TimeoutExpired:
-            problem = f"no end within {PATIENCE} s"
-        if problem:
-            print(f"{cell.folder.name}: {cell}: {problem}", flush=True)
-            wrong += 1
-        else:
-            shutil.rmtree(cell.folder)
+    with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
+        for cell, problem in zip(cells, pool.map(Cell.problem, cells)):
+            if problem:
+                print(f"{cell.folder.name}: {cell}: {problem}", flush=True)
+                wrong += 1
+            else:
+                shutil.rmtree(cell.folder)
     shutil.rmtree(tools.folder)
     return wrong, len(cells)
