@@ -25,7 +25,8 @@ done
 # A thread's first function names the call that started it.
 grep -q "enter.* a=$(sed -n 's/ .*-> .*pthread_create.*//p' flows.txt) .* same\$" flows.txt || wrong "a thread has no start"
 expect 0 env DRD_SLOW=stretches "$graph" flows.drd 1
-cmp -s out flows.txt || wrong "the graph changes if all memory is read again"
+uncounted() { sed '$s/: [0-9]* instructions,/:/' "$1"; } # The work differs in some orders of the threads.
+[ "$(uncounted out)" = "$(uncounted flows.txt)" ] || wrong "the graph changes if all memory is read again"
 expect 0 "$graph" -sv flows.drd 1
 has '^[1-9][0-9] loads verified'
 # A full graph keeps its newest operations, and they keep their frames.

@@ -35,7 +35,8 @@ jq -r '"4:" + .fingerprint.value' out >known.txt
 scene boasts
 shows '[.verdict.status, .cause.class, .rule_breaks]' '["violated","T03",[]]'
 expect 1 "$drd" simulate -o failed.drd -- sh -c './course boasts; exit 1'
-expect 0 "$drd" triage --known known.txt failed.drd # Earlier releases blamed the voter.
+expect 1 "$drd" triage --known known.txt failed.drd
+grep -q '^KNOWN .*-T03' out || wrong "the line of earlier releases, which blamed the voter, does not count"
 
 scene unsampled
 is_lawful

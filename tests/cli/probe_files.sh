@@ -125,12 +125,15 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
     refuse 125 '*locked.drd is not writable*' $reader "$drd" probe --file "$sources/../../../src/inspect/probe/shipped/etcd.probes" locked.drd
     cmp -s fresh.drd locked.drd || wrong "a read-only run was changed"
 
-    # Before DRD had probes it gave the failed run this fingerprint. The run that passed has the same bug, and had none.
+    # Without probes, the failed run has this fingerprint. It covers the failed test, and not the violation.
     echo 4:59ac39-CHECK >known.txt
     expect 0 "$drd" pack --redact -o hidden.drd fresh.drd
-    expect 0 "$drd" triage --no-source --known known.txt fresh.drd explained.drd forgets.drd
-    expect 0 "$drd" triage --no-source --known known.txt hidden.drd
-    expect 1 "$drd" triage --no-source --known known.txt forgets.drd
+    for run in fresh.drd hidden.drd; do
+        expect 1 "$drd" triage --no-source --known known.txt $run
+        has '^KNOWN  4:59ac39-CHECK'
+    done
+    echo "$name" >>known.txt
+    expect 0 "$drd" triage --no-source --known known.txt fresh.drd explained.drd forgets.drd hidden.drd
 
     # Facts of another version of a shipped file are read again. The run keeps the fingerprint that it had with them.
     cp fresh.drd aged.drd
@@ -138,6 +141,7 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
     expect 0 "$drd" probe --file old.probes aged.drd
     "$drd" triage --json --no-source aged.drd | jq -r '.groups[0].fingerprint.value' >known.txt
     [ "$(cat known.txt)" != "$name" ] || wrong "the old file gives the same fingerprint"
+    echo 4:59ac39-CHECK >>known.txt
     "$1/tests/tools/set_fact" aged.drd probe_file ''
     mv library library.away
     expect 0 "$drd" triage --no-source --known known.txt aged.drd

@@ -50,7 +50,8 @@ answers wrong '.verdict.status != "violated"'
 "$drd" triage --json wrong.drd | jq -r '.. | .fingerprint? | strings' >known.txt
 rm drd.probes
 answers wrong "$diverged"
-expect 0 "$drd" triage --known known.txt wrong.drd
+expect 1 "$drd" triage --json --known known.txt wrong.drd # The line of the failed test hides no violation.
+[ "$(jq -c '[.groups[] | [.kind, .state]]' out)" = '[["violation","new"],["check","known"]]' ] || wrong "other groups"
 guesses wrong 'vote n.voted_for if n.voted_for >= 0' 'leader 3' 'entry i, e.term, as(&e.command.text, "char")[:8]'
 
 expect 0 cc -g -pthread -o stepped "$nodes/handle.c"

@@ -9,6 +9,7 @@ import sys
 
 SAID = {f"/failure/{key}" for key in ("test", "message", "place", "function", "kind", "event", "others", "asked", "timeline", "text")}
 SAID |= {"/failure/moment", "/diagnostic"}  # The first screen quotes the message, the source and the name of the run.
+SAID |= {"/other_failures/0/text", "/other_failures/0/event"}  # the failed command after a violation
 forward, backward, wrong = {}, {}, []
 
 

@@ -111,8 +111,9 @@ static void a_native_run_that_was_cut_short_is_no_pass_and_no_error(void **state
     (void)state;
     for (int is_overdue = 0; is_overdue < 2; is_overdue++) {
         struct catch c = {0};
-        *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.simulated = {8, 8}, .native = {1, 1}};
-        *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.simulated = {8, 8}};
+        *ARRAY_ADD(c.test, c.tests) =
+            (struct catch_test){.simulated = {.runs = 8, .passes = 8}, .native = {.runs = 1, .passes = 1}};
+        *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.simulated = {.runs = 8, .passes = 8}};
         natives_add(&c.test[1], &(struct catch_natives){.waited = 4, .is_overdue = is_overdue});
         results_close(&c);
         assert_int_equal(catch_outcome(&c, 1), CATCH_NOT_CHECKED);
