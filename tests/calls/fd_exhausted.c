@@ -48,7 +48,8 @@ static void singles_fail(int listener)
 static void rights_pass(const int ends[2])
 {
     char byte = 0;
-    union control c = {.header = {CMSG_LEN(2 * sizeof(int)), SOL_SOCKET, SCM_RIGHTS}};
+    union control c = {
+        .header = {.cmsg_len = CMSG_LEN(2 * sizeof(int)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS}};
     struct iovec v = {&byte, 1};
     struct msghdr m = {.msg_iov = &v, .msg_iovlen = 1, .msg_control = &c, .msg_controllen = sizeof c};
     memcpy(CMSG_DATA(&c.header), (int[]){STDERR_FILENO, STDERR_FILENO}, 2 * sizeof(int));

@@ -24,7 +24,7 @@ stops_at_decision ../download.drd
 grep -q '^[0-9]*	 *r->voted_for = m->from;' stopped || wrong "gdb does not list the clone: $(cat stopped)"
 
 expect 1 "$drd" triage ../download.drd
-event=$(sed -n 's/^ *REPRODUCE .* --until \([^ ]*\) --gdb$/\1/p' out)
+event=$(sed -n 's/^ *REPRODUCE .* --until \([^ ]*\) --gdb$/\1/p' out | head -n 1)
 echo >>raft.c
 expect 0 "$drd" replay ../download.drd --until "$event" --gdb --gdb-args -batch
 has '^#0 .* on_request_vote '

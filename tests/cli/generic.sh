@@ -35,10 +35,11 @@ for run in bad.drd redacted.drd; do
     has '^CAUSE.*after a restart.*T1[45]'
 done
 
-# A list of known failures may hold the name that the run had when its Raft was not read.
+# A list of known failures may hold the name that the run had when its Raft was not read. That covers only its test.
 "$drd" explain --no-probes --json bad.drd | jq -r '.fingerprint | "\(.algorithm):\(.value)"' >known.txt
 grep -q CHECK known.txt || wrong "the former fingerprint is $(cat known.txt)"
-expect 0 "$drd" triage --known known.txt bad.drd
+expect 1 "$drd" triage --known known.txt bad.drd
+grep -q "^KNOWN  $(cat known.txt)" out || wrong "the former fingerprint is not known"
 
 expect 0 "$drd" simulate --seed 1 -o shared.drd -- sh -c "$raft calls 2 1 2 3"
 is_healthy shared.drd
