@@ -97,6 +97,12 @@ for ending in 'echo "FAIL: no checksum"; exit 1' 'exit 3' 'DRD_NODE=n3 ./aborts;
     expect 0 "$drd" triage --known both.txt run.drd
     rm -f f
 done
+# A message with the index and the disputed command is linked. One of the two, or a short command, is not enough.
+for case in 0:put-17:'put-17 at index 1' 1:put-17:'put-17 is late' 1:put-17:'put-171 at index 1' 1:b:'b at index 1'; do
+    command=${case#*:}
+    simulate "${command%:*}" "echo 'FAIL: ${case##*:}'; exit 1"
+    expect "${case%%:*}" "$drd" triage --known violation.txt run.drd
+done
 simulate b "env printf 'running 1 test\n'"
 expect 1 "$drd" triage --known violation.txt run.drd
 says 'exited before the test had ended'

@@ -8,6 +8,7 @@
 #include "account/account.h"
 #include "cause/safety.h"
 #include "conclude/crash.h"
+#include "conclude/quotation.h"
 #include "conclude/subject.h"
 #include "hang/leak.h"
 #include "promise/promise.h"
@@ -455,6 +456,8 @@ static void further_errors_add(struct conclusion *c, const struct conclusion_run
         const struct failure_item *error = &c->failure.further[i];
         if (covered & item_bit(c, failure_first_of_test(&c->failure, error)))
             continue;
+        if (c->kind == CONCLUSION_VIOLATION && message_quotes_violation(error->message, c->model))
+            continue;
         struct failed_test other = test_make(c, run, error);
         other.is_further = true;
         if (!strstr(other.aliases, c->verdict.fingerprint.value)) /* The run's name may include a broken rule. */
@@ -473,6 +476,8 @@ static bool has_crash_listed(const struct verdict *v)
 
 static void follower_add(struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item)
 {
+    if (item && message_quotes_violation(item->message, c->model))
+        return;
     struct failed_test test = test_make(
         c, run,
         item ?: &(struct failure_item){.process = c->failure.command.process, .event = c->failure.command.event});
