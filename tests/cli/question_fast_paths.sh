@@ -40,7 +40,7 @@ simulate() {
     script=$2
     shift 2
     sh "$lib/$script" "$@"
-    expect 1 "$drd" simulate --seed 1 -o made.drd -- ./raft.test
+    expect 1 "$drd" simulate --seed 1 -o made.drd -- env -i ./raft.test # Other variables give another run.
 }
 
 simulate early long_raft.sh 0 1000
