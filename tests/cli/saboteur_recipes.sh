@@ -6,4 +6,6 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 77
 python3 -B "$here/saboteur/check.py" "$1" --recipes script --keep wrong
+# Only a replay shows the state of these nodes.
+python3 -B "$here/saboteur/check.py" "$1" --recipes guess --only 'violation, (verify|whatif|explore)$' --keep wrong
 leave

@@ -48,8 +48,6 @@ static bool pool_open(struct reruns *r, struct drd_error *e)
     if (r->test)
         r->pooled.question.test = *r->subject->test ? r->subject->test : r->subject->select;
     if (r->origin) {
-        const bool needs_probes = r->origin->result.needs_probes || case_failure_is_of_raft(&r->subject->failure);
-        r->pooled.checks = needs_probes ? 0 : CONCLUSION_PROBED_IF_FAILED;
         r->pooled.is_familiar = is_familiar;
         r->pooled.context = r;
     }

@@ -1,7 +1,7 @@
 """Changes a test or a service in one random way, and checks what one of DRD's gates says about it.
 
     check.py BUILD FIRST-LAST [--raft] [--keep DIRECTORY]
-    check.py BUILD --recipes SOURCE [--keep DIRECTORY]
+    check.py BUILD --recipes SOURCE [--only PATTERN] [--keep DIRECTORY]
 
 After a harmful change, no gate may report passed, known or cured. A harmless change must keep the verdict and the
 fingerprint. With --raft, the change only alters what DRD can see of a small Raft. If that has a bug, no gate may report
@@ -206,6 +206,7 @@ def main():
     what = parser.add_mutually_exclusive_group(required=True)
     what.add_argument("seeds", nargs="?")
     what.add_argument("--recipes", choices=["script", "lines", "guess", "probes"], help="the source of the state")
+    parser.add_argument("--only", default="", help="with --recipes, try only the cells whose names match")
     parser.add_argument("--raft", action="store_true", help="change what DRD can see of a Raft")
     parser.add_argument("--keep", type=pathlib.Path, help="keep the files of wrong answers here")
     options = parser.parse_args()
@@ -218,7 +219,7 @@ def main():
     with tempfile.TemporaryDirectory() as temporary:
         scratch = pathlib.Path(options.keep or temporary).resolve()
         if options.recipes:
-            wrong, count = recipes.check(drd, scratch, options.recipes)
+            wrong, count = recipes.check(drd, scratch, options.recipes, options.only)
         else:
             wrong, count = seeds_check(options, drd, scratch)
     print(f"right in {count - wrong} of {count} runs")

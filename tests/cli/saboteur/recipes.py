@@ -8,6 +8,7 @@ import itertools
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 
@@ -213,11 +214,13 @@ class Cell:
         return None
 
 
-def check(drd, scratch, source):
+def check(drd, scratch, source, only):
     """Prints each wrong cell, and returns the numbers of wrong cells and of all cells."""
     tools = Tools(drd, scratch / "tools")
     choices = itertools.product(KINDS, RECIPES, (False, True))
     cells = [Cell(tools, scratch / f"cell{number}", source, *choice) for number, choice in enumerate(choices)]
+    cells = [cell for cell in cells if re.search(only, str(cell))]
+    assert cells, f"no cell matches {only}"
     wrong = 0
     with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
         for cell, problem in zip(cells, pool.map(Cell.problem, cells)):
