@@ -76,6 +76,16 @@ for how in --keep=failure --runs=1; do
 done
 rm -r crashing
 
+# An interrupted check is no result either. Only replays show this violation, and most signals arrive during one.
+cc -g -w -DBUG=STORES_WRONG_COMMAND -o raft "$here/saboteur/raft.c"
+for seconds in 0.05 0.1 0.2; do
+    rm -f run.drd
+    expect 0 "$drd" simulate -o run.drd -- ./raft
+    ! timeout --preserve-status -s TERM $seconds "$drd" explain run.drd >out 2>err || wrong "an interruption gives 0"
+    lacks '^(VERDICT +)?passed'
+done
+rm -rf tmp/* spool/* # A signal outside a replay ends DRD at once.
+
 # A known violation hides no other failure, and that failure keeps the fingerprint that it has alone.
 echo '#include <assert.h>
 int main(int argc, char **argv) { assert(argc == 2); }' | cc -g -x c -o aborts -
