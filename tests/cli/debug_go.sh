@@ -2,7 +2,11 @@
 # For a test that `go test` has linked without DWARF, gdb, delve and an editor start at the failed assertion with its variables.
 #   debug_go.sh BUILD SCRATCH
 # long: builds a Go test, and links it again for each debugger
-# needs: delve gdb go
+# needs: delve gdb go network
+# delve refuses a client that it does not find in the first 10,000 lines of /proc/net/tcp, and other tests leave more sockets there.
+if [ -z "${OWN_NETWORK-}" ] && unshare --net ip link set lo up 2>/dev/null; then
+    OWN_NETWORK=1 exec unshare --net sh -c 'ip link set lo up && exec sh "$@"' - "$0" "$@"
+fi
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/gdb.inc"
