@@ -547,8 +547,8 @@ void raft_properties_check(struct raft_model *m, const struct raft_change *chang
     }
 }
 
-/* What is seen is told before what is inferred, then what hurts most, then what came first. A leader that only
- * lacks an entry has done no harm yet. */
+/* Orders the findings: observed before inferred, then by severity, then by time. A leader that only lacks an entry
+ * has done no harm yet. */
 static bool told_before(const struct raft_finding *a, const struct raft_finding *b)
 {
     if (a->is_past_end != b->is_past_end)

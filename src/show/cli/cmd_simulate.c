@@ -8,8 +8,8 @@
 #include "cli/cmd.h"
 #include "cli/keep_failure.h"
 #include "cli/plan_file.h"
-#include "cli/server_command.h"
 #include "cli/record_outcome.h"
+#include "cli/server_command.h"
 #include "cli/service_command.h"
 #include "cli/simulate_foreign.h"
 #include "cli/test_command.h"
@@ -264,6 +264,20 @@ static void kept_finish(const struct recorder_options *o, bool is_built)
         keep_self_contained(o->output);
 }
 
+/* Keeps or deletes the run, and prints how it ended. Returns the exit status. */
+static int simulation_finish(const struct recorder_options *o, bool is_built, struct recorder_result *result)
+{
+    if (result->kept && o->keep_failures_only)
+        record_outcome_apply(o->output, false, result);
+    if (result->kept)
+        kept_finish(o, is_built);
+    if (result->failure.exit_code)
+        fprintf(stderr, "drd: %s\n", result->failure.message);
+    if (result->kept)
+        print_end(o, result);
+    return result->exit_code;
+}
+
 static int run(struct cmd_context *c)
 {
     struct refs_entry entry = {0};
@@ -336,16 +350,9 @@ static int run(struct cmd_context *c)
     words_free(environment);
     words_fini(&changed);
     follow_close(s.follow);
-    if (ok && result.kept && o.keep_failures_only)
-        record_outcome_apply(o.output, false, &result);
-    if (ok && result.kept)
-        kept_finish(&o, test.is_built);
+    const int status = ok ? simulation_finish(&o, test.is_built, &result) : cmd_failed(c);
     test_command_fini(&test);
-    if (ok && result.failure.exit_code)
-        fprintf(stderr, "drd: %s\n", result.failure.message);
-    if (ok && result.kept)
-        print_end(&o, &result);
-    return ok ? result.exit_code : cmd_failed(c);
+    return status;
 }
 
 const struct drd_command cmd_simulate = {
