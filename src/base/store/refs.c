@@ -18,6 +18,7 @@
 #include "store/tags.h"
 #include "util/alloc.h"
 #include "util/file.h"
+#include "util/monotonic.h"
 #include "util/text.h"
 
 #define TIME_LENGTH 18 /* YYYYMMDDTHHMMSSmmm */
@@ -201,9 +202,19 @@ static bool id_is_taken(const char *runs, const char *id)
     return taken;
 }
 
+/* Two names of one millisecond would be ordered by their random ids, so "@" could be the earlier run. */
+static void wait_for_next_millisecond(void)
+{
+    const uint64_t millisecond = 1000000; /* ns */
+    struct timespec rest = {.tv_nsec = (long)(millisecond - clock_ns(CLOCK_REALTIME) % millisecond)};
+    while (nanosleep(&rest, &rest) && errno == EINTR)
+        continue;
+}
+
 static bool name_new_run(const char *runs, struct refs_entry *out, struct drd_error *e)
 {
     char when[24];
+    wait_for_next_millisecond();
     for (int i = 0; i < TRIES; i++) {
         uint32_t random;
         struct timespec now;

@@ -163,13 +163,24 @@ static void splits_events_off(void **state)
     splits("odd@7", "odd@7", "");
 }
 
+static void orders_runs_that_follow_at_once(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 30; i++) {
+        struct refs_entry run;
+        assert_true(refs_new(&run, NULL));
+        make_file(run.path);
+        resolves("@", run.path);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, enter, leave)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(finds_runs), TEST(refuses_what_is_not_there), TEST(makes_new_names),
-        TEST(honours_drd_store), TEST(splits_events_off),
+        TEST(honours_drd_store), TEST(splits_events_off), TEST(orders_runs_that_follow_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
