@@ -64,6 +64,16 @@ expect 1 "$drd" record --until failure -o series.drd -- sh turns.sh
 expect 1 "$drd" explain series.drd
 expect 2 "$drd" explain --exit-code series.1.drd
 
+# Each run of a series gets the notes about its source. Without them, its fingerprint differs on another machine.
+echo 'int main(void) { return 1; }' >fails.c
+cc -g -o fails fails.c
+expect 1 "$drd" record --runs 3 -- ./fails
+for run in store/runs/*.drd; do
+    expect 0 "$drd" sql "$run" "SELECT key FROM fact"
+    has source_digests
+done
+stored 3 0
+
 # A crash of DRD is no result.
 sh "$here/../tools/crashing_drd.sh" "$1" crashing
 for how in --keep=failure --runs=1; do

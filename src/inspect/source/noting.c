@@ -11,7 +11,6 @@
 #include "source/files.h"
 #include "store/built.h"
 #include "store/commit.h"
-#include "store/commit.h"
 #include "store/origin.h"
 #include "store/source_digests.h"
 #include "trace/numbers.h"

@@ -118,8 +118,9 @@ static void output_print(const char *path)
 }
 
 /* Moves a run out of the scratch directory. It becomes the latest in the store, or gets the name that -o gave. */
-static bool run_keep(const struct record_series *series, const char *run, char kept[PATH_MAX], struct drd_error *e)
+static bool run_keep(const struct record_series *series, const char *run, struct drd_error *e)
 {
+    char kept[PATH_MAX];
     struct refs_entry entry;
     if (series->is_in_store && !refs_new(&entry, e))
         return false;
@@ -128,6 +129,7 @@ static bool run_keep(const struct record_series *series, const char *run, char k
         return false;
     if (rename(run, kept))
         return error_set_errno(e, DRD_EXIT_FATAL, "cannot write %s", kept);
+    run_view_finish(kept);
     if (series->packs)
         keep_self_contained(kept);
     return true;
@@ -136,12 +138,11 @@ static bool run_keep(const struct record_series *series, const char *run, char k
 /* The first failure stays in the scratch directory until the end, so that it is kept last. */
 static bool failure_keep(struct state *s, const struct job *job, const struct record_outcome *o, struct drd_error *e)
 {
-    char kept[PATH_MAX];
     const bool has_first = s->outcome.outcome != RUN_PASSED;
     const bool is_first_failure = o->outcome == RUN_FAILED && s->outcome.outcome != RUN_FAILED;
     if (has_first && !is_first_failure)
-        return run_keep(s->series, job->run, kept, e);
-    if (has_first && !run_keep(s->series, s->first.run, kept, e))
+        return run_keep(s->series, job->run, e);
+    if (has_first && !run_keep(s->series, s->first.run, e))
         return false;
 
     s->first = *job;
@@ -284,15 +285,10 @@ int record_series_run(const struct record_series *series, struct drd_error *e)
     workers_destroy(s->workers);
     guess_series_end();
 
-    char kept[PATH_MAX];
-    if (s->outcome.outcome == RUN_PASSED) {
-        if (ok && series->is_in_store)
-            fruitless_note();
-    } else if (run_keep(series, s->first.run, kept, ok ? e : NULL)) {
-        run_view_finish(kept);
-    } else {
-        ok = false;
-    }
+    if (s->outcome.outcome != RUN_PASSED)
+        ok = run_keep(series, s->first.run, ok ? e : NULL) && ok;
+    else if (ok && series->is_in_store)
+        fruitless_note();
     scratch_remove(s);
     if (ok)
         result_print(s);
