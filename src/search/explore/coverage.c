@@ -109,9 +109,9 @@ static uint64_t company(const struct coverage *c, const struct member *m)
     return XXH3_64bits(seen, n * sizeof *seen);
 }
 
-enum situation { CHANGED = 1, STARTED, STRUCK, REPLACED, COMMITTED, REFUSED, FAILED, BROKE, FORKED, ENDANGERED };
+enum change { CHANGED = 1, STARTED, STRUCK, REPLACED, COMMITTED, REFUSED, FAILED, BROKE, FORKED, ENDANGERED };
 
-static void situation(struct coverage *c, enum situation what, uint64_t more, const struct member *m)
+static void situation(struct coverage *c, enum change what, uint64_t more, const struct member *m)
 {
     const uint64_t words[] = {what, more, m->role, company(c, m), c->fault};
     add(c, words, sizeof words / sizeof *words, what >= BROKE ? 1 + what - BROKE : 0);
