@@ -147,6 +147,7 @@ static void terminate(struct triage_result *r)
     END(fingerprint_text);
     END(raft_seen.open);
     END(raft_seen.guessed);
+    END(raft_seen.test);
     END(raft_seen.problem);
     END(title);
     END(story);

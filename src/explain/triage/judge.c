@@ -434,6 +434,7 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
         out->kind = TRIAGE_VIOLATION;
         out->red = first->red;
         out->needs_probes = first->needs_probes;
+        out->raft_seen.need = checked_seen(test->violation).need;
         summary.word = first->word;
         violation_summarize(&summary, test->violation);
     }
@@ -511,6 +512,7 @@ static bool break_tell(struct judged *j, const struct triage_result *first, cons
     if (b->likely || b->is_latent || !fingerprint_raft(&v, &test.fingerprint))
         return false;
     other_tell(j, first, &test);
+    j->out->raft_seen.need.situation = b->situation;
     break_summarize(&summary, &v, b);
     text_copy(summary.cause, summary.story, sizeof summary.story);
     summary_take(j->out, &summary);
@@ -539,6 +541,7 @@ static void answer_add(const struct judged *j, const struct triage_result *first
         return;
     struct triage_name *name = &a->failure[a->failures++];
     name->kind = r->kind;
+    name->situation = r->raft_seen.need.situation;
     text_copy(r->fingerprint, name->fingerprint, sizeof name->fingerprint);
     text_copy(r->title, name->title, sizeof name->title);
 }

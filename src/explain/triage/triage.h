@@ -207,6 +207,7 @@ struct triage_answer {
         enum triage_kind kind;
         char fingerprint[TRIAGE_FINGERPRINT];
         char title[256];
+        struct situation situation;
     } failure[TRIAGE_BESIDE]; /* the run's failures, and the rules that were broken for certain */
     size_t failures;
     bool has_test_passed; /* although something else has failed */

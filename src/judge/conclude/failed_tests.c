@@ -136,16 +136,10 @@ static bool may_have_failed(const struct conclusion_run *run, const struct troub
     return !t->until || test_begin(run, item) <= t->until + GO_ROUNDING;
 }
 
-/* The Go test that made the cluster; NULL if that is not known. */
-static const char *test_of_cluster(const struct raft_cluster *cluster)
-{
-    return text_starts(cluster->id, "Test") && !text_is(cluster->id, "TestMain") ? cluster->id : NULL;
-}
-
 bool failed_test_may_use(const struct conclusion_run *run, const struct failure_item *item,
                          const struct raft_cluster *cluster, const struct step_at *last)
 {
-    const struct trouble activity = {.process = last->process, .until = last->time, .test = test_of_cluster(cluster)};
+    const struct trouble activity = {.process = last->process, .until = last->time, .test = raft_cluster_test(cluster)};
     return !item || may_have_failed(run, &activity, item);
 }
 
@@ -181,7 +175,7 @@ static const struct failure_item *test_of_finding(const struct conclusion *c, co
 
     struct trouble t = {.process = first->process,
                         .from = event_time(run, first->process, first->sequence),
-                        .test = test_of_cluster(&c->model->cluster[f->cluster]),
+                        .test = raft_cluster_test(&c->model->cluster[f->cluster]),
                         .excluded = excluded};
     for (const struct raft_side *side = f->side; side < f->side + f->sides; side++) {
         const uint64_t time = side->witnesses ? event_time(run, side->witness->process, side->witness->sequence) : 0;

@@ -12,6 +12,7 @@
 #include "raft/parts.h"
 #include "raft/rule.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 /* Cuts, starts and failed writes that are kept: beyond that, a test that does nothing else. */
 #define INCIDENTS_KEPT 4096
@@ -567,6 +568,7 @@ int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
     struct step s = {.model = m, .node = n, .cluster = &m->cluster[n->cluster], .fact = fact};
     if (message && fact->message->type < RAFT_CLIENT_REQUEST && s.cluster->stated_dialect.unchecked_messages) {
         guessed_message_see(&s);
+        rules_unchecked(&s);
         return (int)(n - m->node);
     }
     entry_rematch(&s);
@@ -581,6 +583,11 @@ int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
     rules_after(&s);
     entries_settle(m, n->cluster);
     return (int)(n - m->node);
+}
+
+const char *raft_cluster_test(const struct raft_cluster *c)
+{
+    return text_starts(c->id, "Test") && !text_is(c->id, "TestMain") ? c->id : NULL;
 }
 
 void raft_model_pardon(struct raft_model *m)

@@ -23,6 +23,7 @@
 #include "raft/settled.h"
 #include "raft/shared.h"
 #include "raft/short_names.h"
+#include "raft/situation.h"
 #include "raft/witness.h"
 
 /* One entry that was seen at one index. Two of them at an index differ in term, or in content (which Raft excludes). */
@@ -243,6 +244,7 @@ struct raft_model {
     uint64_t found[16];        /* by property: all, kept in `finding` or not */
     struct raft_break *rule_break; /* in the order of their events */
     size_t breaks, breaks_capacity;
+    struct situations situations;
     void **rule_state;         /* of the families of rules */
     struct raft_incident *incident; /* in the order of their events */
     size_t incidents;
@@ -299,6 +301,8 @@ uint64_t raft_node_denied(const struct raft_model *m, const struct raft_node *n)
 /* First of the entries seen at an index, NULL if none. It stays until the end of the step. */
 struct raft_variant *raft_cluster_entries(struct raft_cluster *c, uint64_t index);
 struct raft_term *raft_cluster_term(struct raft_cluster *c, uint64_t term); /* NULL: nothing known of it */
+/* The Go test that made the cluster; NULL if that is not known. */
+const char *raft_cluster_test(const struct raft_cluster *c);
 /* The vote that a leader, by its id, gave itself: where its candidacy began. NULL: not seen. */
 const struct raft_vote *raft_leader_own_vote(const struct raft_term *t, const struct raft_leader *l, const char *id);
 /* Whether another's vote helped that leader into office. */

@@ -56,6 +56,13 @@ void rules_after(struct step *s)
             families[i]->after(s, s->model->rule_state[i]);
 }
 
+void rules_unchecked(struct step *s)
+{
+    for (size_t i = 0; i < FAMILIES && !s->model->unjudged; i++)
+        if (families[i]->unchecked)
+            families[i]->unchecked(s, s->model->rule_state[i]);
+}
+
 void rules_restart(struct step *s)
 {
     for (size_t i = 0; i < FAMILIES && !s->model->unjudged; i++) {

@@ -87,6 +87,8 @@ struct raft_break {
     struct raft_witness healed; /* from here on it cannot hurt any more: the write reached the disk after all, the majority
                                    came; how is RAFT_HOW_NONE while it can */
     struct raft_repair repair;
+    struct situation situation;  /* in which the node decided so */
+    bool has_situation;          /* That has been looked up. */
     uint64_t request;            /* a key of the leader's latest request that showed it; 0: none did */
     struct raft_witness in_hand; /* A node met its effect here, and has not finished that step (rules/in_hand.c). */
 };
@@ -111,6 +113,7 @@ struct raft_rules {
     bool forgets;                                       /* a new incarnation begins with its item zeroed */
     void (*before)(struct step *s, void *state);        /* the model does not know the fact yet */
     void (*after)(struct step *s, void *state);
+    void (*unchecked)(struct step *s, void *state);     /* a message whose fields may have been misread */
     void (*restart)(struct step *s, void *state);       /* a new incarnation, before what is volatile is forgotten */
     void (*finish)(struct raft_model *m, void *state);  /* after the last fact */
     void (*fini)(void *state);
@@ -156,6 +159,7 @@ void in_hand_begin(const struct step *s, struct raft_break *b);
 void rules_init(struct raft_model *m);
 void rules_before(struct step *s);
 void rules_after(struct step *s);
+void rules_unchecked(struct step *s); /* in place of both, for a message that no rule checks */
 void rules_restart(struct step *s);
 void rules_finish(struct raft_model *m);
 void rules_fini(struct raft_model *m);

@@ -199,6 +199,9 @@ struct raft_reach checked_reach(const struct verdict *v)
             reach.index = m->cluster[i].committed;
     }
     reach.has_compared = m->compared != 0;
+    reach.situations = m->situations;
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++)
+        reach.situations.broken |= UINT64_C(1) << situation_of_break(b);
     return reach;
 }
 
@@ -212,8 +215,36 @@ static unsigned failure_facts(const struct verdict *v)
     return (v->finding ? raft_property_facts(v->finding->property) : 0) | (b ? raft_class_facts(b->class) : 0);
 }
 
+/* A failed test or a crash may have nothing to do with a rule that was broken in its run. */
+static struct situation cause_situation(const struct verdict *v)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    if (!b)
+        return (struct situation){0};
+    const bool is_subject = v->claims.failure == CLAIM_VIOLATION || v->claims.failure == CLAIM_RULE;
+    const bool is_cause = v->cause.explains_crash || (b->is_lasting && !v->is_after_failure);
+    return is_subject || is_cause ? b->situation : (struct situation){0};
+}
+
+/* The fewest of the facts `seen` that show the broken rule and the violation. The facts with high bits are dropped
+ * first, because any source of facts gives those with low bits. */
+static unsigned least_facts(const struct verdict *v, unsigned seen)
+{
+    const struct raft_finding *f = v->finding;
+    const bool are_twins = f && f->side[0].variant && f->side[0].variant->has_twin;
+    const unsigned kept = are_twins ? SIGHT_COMMANDS : 0;
+    for (unsigned bit = 1u << (SIGHTS - 1); bit; bit >>= 1) {
+        const unsigned rest = seen & ~bit;
+        const bool shows_violation = !f || !raft_property_lacks(f->property, rest);
+        if (!(bit & kept) && shows_violation && !raft_class_lacks(v->cause.rule_break->class, rest))
+            seen = rest;
+    }
+    return seen;
+}
+
 /* A correct program need not do all that a faulty one did: it may elect fewer leaders, and commit fewer entries. So the
- * need has only the facts that the finding and its rule can use, and the work up to the finding's index. */
+ * need has only the facts that the finding and its rule can use, and the work up to the finding's index. If the rule's
+ * situation is known, it stands for that work, and any source of facts will do. */
 static struct raft_reach failure_need(const struct verdict *v, const struct raft_reach *reach)
 {
     const struct raft_finding *f = v->finding;
@@ -222,7 +253,12 @@ static struct raft_reach failure_need(const struct verdict *v, const struct raft
     need.has_compared = need.sight & SIGHT_COMMITS;
     need.index = f && need.sight & SIGHT_COMMITS ? f->index : 0;
     raft_reach_lower(&need, reach);
-    return need;
+
+    const struct situation situation = cause_situation(v);
+    if (!situation.kind)
+        return need;
+    return (struct raft_reach){
+        .sight = least_facts(v, need.sight), .nodes = need.nodes, .led = need.led, .situation = situation};
 }
 
 /* In a search, many runs end before two nodes have committed. The reach of all its runs shows whether any did. */
@@ -247,6 +283,9 @@ struct raft_seen checked_seen(const struct verdict *v)
     seen.has_unfit_file = verdict_gap(v, GAP_PROBE_FILE) != NULL;
     seen.is_watched = v->record.is_watched;
     text_copy(v->record.guessed, seen.guessed, sizeof seen.guessed);
+    if (v->cause.rule_break)
+        text_copy(raft_cluster_test(&v->model->cluster[v->cause.rule_break->cluster]) ?: "", seen.test,
+                  sizeof seen.test);
     text_copy(verdict_problem(v) ?: "", seen.problem, sizeof seen.problem);
 
     const struct gap *open = open_gap(v);

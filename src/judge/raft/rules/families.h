@@ -25,6 +25,7 @@ void quorum_doubt(const struct step *s, struct raft_break *b);
 
 /* stated.c: the node, which leads or follows, commits up to `index`, and no message says by what. */
 void stated_leader(struct step *s, uint64_t index);
+bool stated_is_on_majority(struct step *s, uint64_t index); /* the entry of this step's node; false if not known */
 bool stated_is_protected(struct step *s, uint64_t index);
 void stated_follower(struct step *s, uint64_t index);
 

@@ -86,6 +86,12 @@ static bool all_hold(struct holders *h)
     return true;
 }
 
+bool stated_is_on_majority(struct step *s, uint64_t index)
+{
+    const struct raft_slot *slot = raft_node_slot(s->node, index);
+    return slot && majority_holds(&(struct holders){.step = s, .index = index, .entry = slot->variant});
+}
+
 /* An entry of the leader's own term on a majority protects all before it (section 5.4.2). */
 bool stated_is_protected(struct step *s, uint64_t index)
 {
