@@ -79,6 +79,7 @@ static void reach_raise(struct raft_reach *all, const struct raft_reach *more)
     all->led = MAX(all->led, more->led);
     all->index = MAX(all->index, more->index);
     all->has_compared |= more->has_compared;
+    situations_add(&all->situations, &more->situations);
 }
 
 void raft_reach_lower(struct raft_reach *need, const struct raft_reach *reach)
@@ -89,6 +90,8 @@ void raft_reach_lower(struct raft_reach *need, const struct raft_reach *reach)
     need->led = MIN(need->led, reach->led);
     need->index = MIN(need->index, reach->index);
     need->has_compared &= reach->has_compared;
+    if (need->situation.kind == reach->situation.kind)
+        need->situation.states |= reach->situation.states;
 }
 
 bool raft_reach_covers(const struct raft_reach *reach, const struct raft_reach *need)

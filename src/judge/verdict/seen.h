@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "raft/sight.h"
+#include "raft/situation.h"
 
 /* What every gate makes of a run. A run without a failure has passed only if no gap has EFFECT_UNCHECKS. */
 enum run_outcome { RUN_PASSED, RUN_FAILED, RUN_UNCHECKED, RUN_OUTCOMES };
@@ -40,7 +41,9 @@ struct raft_reach {
     unsigned led;      /* clusters that had a leader */
     uint64_t index;    /* the highest at which a node committed a known entry */
     bool has_compared; /* Two nodes committed one index. */
-    uint8_t unused[7]; /* The cache of triage stores every byte, and an initializer leaves padding undefined. */
+    uint8_t unused[3]; /* The cache of triage stores every byte, and an initializer leaves padding undefined. */
+    struct situation situation;   /* of a need: a cure must meet it in some of its runs */
+    struct situations situations; /* of a run */
 };
 
 /* The parts of Raft that the summaries name. */
@@ -56,6 +59,7 @@ struct raft_seen {
     char open[280];         /* why the verdict on the nodes that were read is unknown; may be "" */
     bool is_watched;        /* The runs were made with --watch-state. */
     char guessed[96];       /* the type whose fields were guessed, "raft.Raft"; "": there was no guess */
+    char test[64];          /* the Go test whose cluster has the violation or the broken rule; may be "" */
     char problem[280];      /* why a Raft that the program seems to have was not read, or not to its end; may be "" */
 };
 
@@ -63,7 +67,7 @@ void raft_seen_add(struct raft_seen *all, const struct raft_seen *more);
 
 /* The sight without the roles if nobody led, and without the commits if no known entry was committed. */
 unsigned raft_reach_parts(const struct raft_reach *reach);
-/* Lowers each part of `need` that `reach` does not have. */
+/* Lowers each part of `need` that `reach` does not have. If `reach` is a need too, its states are as good. */
 void raft_reach_lower(struct raft_reach *need, const struct raft_reach *reach);
 bool raft_reach_covers(const struct raft_reach *reach, const struct raft_reach *need);
 /* Names the first part of `need` that is missing: "DRD saw no Raft node". */

@@ -86,6 +86,7 @@ static void failure_fill(struct verify_case *c, const struct shrink_origin *o)
     text_copy(o->result.test, c->test, sizeof c->test);
     c->failure = case_failure_make(o->result.kind, o->result.fingerprint, o->result.title);
     c->need = case_need_of(&o->result);
+    text_copy(o->result.raft_seen.test, c->rule_test, sizeof c->rule_test);
     c->recovery = o->recovery;
 }
 
@@ -217,12 +218,17 @@ static void figures_set(struct baseline *b, unsigned variants)
     const struct rate rate = old_series_rate(series_of(b), 0, variants, true);
     c->runs = rate.runs;
     c->failed = rate.failed;
+    c->right = old_series_count(series_of(b), variants, OLD_RIGHT);
     c->needs_clock = series_of(b)->clock == OLD_CLOCK_NEEDED;
 }
 
 static enum old_outcome outcome_of(const struct baseline *b, const struct case_failure *f,
                                    const struct triage_result *result)
 {
+    const struct situations *all = &result->raft_seen.reach.situations;
+    const struct situation wanted = b->build.subject.need.situation;
+    if (situation_is_met(all, wanted) && !situation_is_broken(all, wanted) && !case_is_same(&b->build.subject, f))
+        return OLD_RIGHT;
     if (!*f->fingerprint)
         return OLD_PASSED;
     if (!case_is_same(&b->build.subject, f))
@@ -231,9 +237,14 @@ static enum old_outcome outcome_of(const struct baseline *b, const struct case_f
     return is_at_check ? OLD_FAILED : OLD_ALIKE;
 }
 
-static void other_add(struct verify_case *c, const struct case_failure *f)
+/* Within one build, a broken rule keeps its fingerprint. If it is also of another situation, it is another bug. */
+static void other_add(struct verify_case *c, const struct case_failure *f, struct situation situation)
 {
-    if (*f->fingerprint && !case_is_same(c, f) && !case_is_other(c, f) && c->others < OTHERS_MOST)
+    const bool is_apart = situation.kind && c->need.situation.kind && situation.kind != c->need.situation.kind;
+    const bool is_other_rule =
+        is_apart && case_failure_is_of_rule(f) && !text_is(f->fingerprint, c->failure.fingerprint);
+    const bool is_new = case_is_same(c, f) ? is_other_rule : !case_is_other(c, f);
+    if (*f->fingerprint && is_new && c->others < OTHERS_MOST)
         *ARRAY_ADD(c->other, c->others) = *f;
 }
 
@@ -241,12 +252,12 @@ static void other_add(struct verify_case *c, const struct case_failure *f)
 static void others_note(struct verify_case *c, const struct rerun *run)
 {
     const struct triage_answer *all = &run->outcome->answer;
-    other_add(c, &run->failure);
+    other_add(c, &run->failure, run->outcome->result.raft_seen.need.situation);
     for (const struct triage_name *name = all->failure; name < all->failure + all->failures; name++) {
         const struct case_failure f = case_failure_make(name->kind, name->fingerprint, name->title);
         const bool is_first = text_is(f.fingerprint, run->outcome->result.fingerprint); /* It may be renamed. */
         if (*run->failure.fingerprint && !is_first)
-            other_add(c, &f);
+            other_add(c, &f, name->situation);
     }
 }
 

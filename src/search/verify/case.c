@@ -66,10 +66,13 @@ struct raft_reach case_need_of(const struct triage_result *failure)
 {
     const struct case_failure f = case_failure_make(failure->kind, failure->fingerprint, failure->title);
     const bool is_stall = failure->kind == TRIAGE_HANG && !failure->red;
-    return case_failure_is_of_raft(&f) || is_stall ? failure->raft_seen.need : (struct raft_reach){0};
+    const bool has_rule_as_cause = failure->raft_seen.need.situation.kind;
+    return case_failure_is_of_raft(&f) || is_stall || has_rule_as_cause ? failure->raft_seen.need
+                                                                        : (struct raft_reach){0};
 }
 
-/* A fingerprint may contain a line number, so an equal title counts too. */
+/* A fingerprint may contain a line number, so an equal title counts too. The bugs of one class of rules share a title,
+ * so `case_is_same` first asks whether the old build had this very fingerprint beside the case's. */
 static bool failures_match(const struct case_failure *a, const struct case_failure *b)
 {
     return *a->fingerprint && (!strcmp(a->fingerprint, b->fingerprint) || !strcmp(a->title, b->title));
@@ -85,7 +88,21 @@ static bool is_unnamed_check(const struct case_failure *f)
 bool case_is_same(const struct verify_case *c, const struct case_failure *f)
 {
     const bool are_unnamed_checks = !*c->test && is_unnamed_check(&c->failure) && is_unnamed_check(f);
+    for (size_t i = 0; i < c->others; i++)
+        if (case_failure_is_of_rule(f) && text_is(f->fingerprint, c->other[i].fingerprint))
+            return false;
     return are_unnamed_checks || failures_match(f, &c->failure);
+}
+
+bool case_is_beside(const struct verify_case *c, const struct triage_result *result)
+{
+    const char *own = *c->rule_test ? c->rule_test : c->test;
+    const char *other = result->raft_seen.test;
+    const size_t length = strcspn(other, "/"); /* A long name is cut. */
+    const bool is_own =
+        !strncmp(own, other, length) && (strcspn(own, "/") == length || length + 1 >= sizeof c->rule_test);
+    const bool is_harmless = result->kind == TRIAGE_RULE || result->kind == TRIAGE_FAULT_RULE;
+    return is_harmless && *own && *other && !is_own;
 }
 
 bool case_is_other(const struct verify_case *c, const struct case_failure *f)

@@ -32,6 +32,7 @@ struct case_failure {
 struct verify_case {
     char test[160];               /* as its runner calls it; "" if it has no name */
     char select[160], suite[256]; /* the only test of the failing run, as in struct runner_test; "": it had several */
+    char rule_test[64];           /* as raft_seen.test. It is not saved. */
     struct case_failure failure;
     struct raft_reach need;     /* A run that reaches less could not have shown the failure, and is no pass. */
     struct case_failure *other; /* that the old build had too */
@@ -48,6 +49,7 @@ struct verify_case {
     struct anchor *anchor; /* of the plan's lines; a line has several if files share a name */
     size_t anchors;
     unsigned runs, failed; /* of the old build; 0 runs: it could not be run again */
+    unsigned right;        /* those of its runs that met the situation of `need`, and decided rightly */
     uint64_t survived;     /* ns: the longest delay with which the old build passed; 0: none */
 };
 
@@ -64,6 +66,8 @@ bool case_failure_is_of_raft(const struct case_failure *f);
 struct raft_reach case_need_of(const struct triage_result *failure);
 bool case_is_same(const struct verify_case *c, const struct case_failure *f);
 bool case_is_other(const struct verify_case *c, const struct case_failure *f);
+/* Whether a run shows only a broken rule without harm, and that in another test than the case's. */
+bool case_is_beside(const struct verify_case *c, const struct triage_result *result);
 /* A JVM gets fewer runs, and no experiments that the verdict does not need. */
 bool case_is_of_jvm(const struct verify_case *c);
 /* Whether the old build failed so often that as many passing runs are no accident. It decides where the

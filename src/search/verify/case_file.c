@@ -211,6 +211,16 @@ static bool read_needs(struct verify_case *c, char *value)
     return is_good;
 }
 
+static bool read_situation(struct verify_case *c, char *value)
+{
+    uint64_t states = 0;
+    const enum situation_kind kind = situation_of_id(word_next(&value));
+    const bool is_good =
+        kind && number_read(word_next(&value), 16, UINT16_MAX, &states) && count_read(word_next(&value), &c->right);
+    c->need.situation = (struct situation){kind, (uint16_t)states};
+    return is_good && states && c->right <= CASE_RUNS_MOST && !*value;
+}
+
 static bool mark_read(char **rest, uint16_t *mark)
 {
     uint64_t value;
@@ -251,6 +261,7 @@ static const struct keyword {
     {"failure", "a kind such as check, a fingerprint and a title", read_failure},
     {"other", "a kind such as check, a fingerprint and a title", read_other},
     {"needs", "words such as nodes=3 logs=3 led=1 index=2 compared log commits", read_needs},
+    {"situation", "a name, hexadecimal states and a number of runs, such as behind 400 0", read_situation},
     {"directory", "a shorter path", read_directory},
     {"command", "one command, with all its quotes closed", read_command},
     {"seed", "a number", read_seed},
@@ -461,6 +472,9 @@ void case_print(const struct verify_case *c, FILE *out)
     failure_print("failure", &c->failure, out);
     if (c->need.nodes || c->need.sight)
         need_print(&c->need, out);
+    if (c->need.situation.kind)
+        fprintf(out, "situation  %s %x %u\n", situation_rows[c->need.situation.kind].id, c->need.situation.states,
+                c->right);
     for (size_t i = 0; i < c->others; i++)
         failure_print("other", &c->other[i], out);
     if (*c->directory)

@@ -16,9 +16,10 @@
 
 #define SURVIVAL_MOST UINT64_C(5000000000) /* ns: the longest delay that is tried, unless the case's own is near it */
 #define SURVIVAL_VARIANTS_MOST 10
-#define VISITS_NEARBY 3    /* on each side */
-#define CLOCKS_NEARBY 10   /* on each side: 1 ms, 2 ms, and so on */
-#define SEARCH_FACTOR 4    /* a search has this many times the usual runs */
+#define VISITS_NEARBY 3  /* on each side */
+#define CLOCKS_NEARBY 10 /* on each side: 1 ms, 2 ms, and so on */
+#define SEARCH_FACTOR 4  /* a search has this many times the usual runs */
+#define BRIEF_SEARCH_FACTOR 2
 #define SPARE_RUNS_LEAST 6 /* A bisection from 100 ms to 5 s takes so many. */
 #define RUNS_PER_WEIGHING 12
 
@@ -118,11 +119,46 @@ static bool seeds_try(struct check *k, struct drd_error *e)
     return is_good;
 }
 
+/* If new seeds seldom failed and no delay provokes the failure, seeds_try is too weak a check. */
+static bool wants_failure_search(const struct check *k)
+{
+    const struct verify_case *c = &k->subject;
+    if (baseline_lacks_files(k->result->baseline) || verify_doubt_hides(k->result->doubt))
+        return false;
+    return k->result->doubt || (c->variation == VARY_SCHEDULE && !plan_delays(&c->plan));
+}
+
+static bool lacks_situation(const struct check *k)
+{
+    return !k->result->doubt && cure_doubt(k) == DOUBT_UNMET;
+}
+
+/* If these conditions lead to the situation at all, more of the same runs are the best search for it. */
+static bool situation_repeat(struct check *k, struct drd_error *e)
+{
+    const unsigned last = CASE_RUNS_MOST + MAX(k->result->runs, search_runs(k));
+    const unsigned jobs = k->options->jobs;
+    k->stage = STAGE_SEED;
+    k->reruns.stage = "looking for the rule's situation";
+    k->reruns.see = example_see;
+    k->reruns.context = k;
+    for (unsigned first = CASE_RUNS_MOST; first < last && k->result->cure.met; first += jobs) {
+        struct tally t = {0};
+        if (!lacks_situation(k) || check_has_failed(k))
+            break;
+        if (!reruns_range(&k->reruns, first, first + jobs, 0, RERUN_UNTIL_SAME, &t, e))
+            return false;
+        nearby_count(k->result, &t);
+    }
+    return true;
+}
+
 static bool search_note(void *context, const char *run, struct drd_error *e)
 {
-    (void)context;
+    struct check *k = context;
     (void)run;
     (void)e;
+    cure_see(k, k->search->judged);
     return true;
 }
 
@@ -131,7 +167,8 @@ static bool search_keep(void *context, const char *run, struct search_case *c, s
     struct check *k = context;
     const struct case_failure f = case_failure_make(c->kind, c->fingerprint, c->title);
     const bool is_failure = run_outcome_of(c->kind) == RUN_FAILED || case_is_same(&k->subject, &f);
-    const bool is_needless = !case_is_same(&k->subject, &f) && *k->result->other.failure.fingerprint;
+    const bool wants_other = wants_failure_search(k) && !*k->result->other.failure.fingerprint;
+    const bool is_needless = !case_is_same(&k->subject, &f) && !wants_other;
     if (!is_failure || is_needless || check_has_failed(k))
         return true;
 
@@ -145,7 +182,8 @@ static bool search_keep(void *context, const char *run, struct search_case *c, s
 
 static bool search_is_needless(void *context)
 {
-    return check_has_failed(context);
+    const struct check *k = context;
+    return check_has_failed(k) || (!wants_failure_search(k) && !lacks_situation(k));
 }
 
 static void search_progress(void *context)
@@ -157,11 +195,15 @@ static void search_progress(void *context)
 /* The search has a directory of its own, so that it does not replace the journal of the user's `drd explore`. */
 static bool search_afresh(struct check *k, struct drd_error *e)
 {
-    const bool has_faults = plan_has_faults(&k->subject.plan);
+    /* Faults bring most situations about. They may fail any test, but only the same broken rule counts then. */
+    const bool is_for_situation = !wants_failure_search(k);
+    const bool has_faults =
+        plan_has_faults(&k->subject.plan) || (is_for_situation && case_failure_is_of_rule(&k->subject.failure));
+    const unsigned factor = is_for_situation ? BRIEF_SEARCH_FACTOR : SEARCH_FACTOR;
     const struct search_share share = {k->options->scratch, k, search_note, search_keep, search_is_needless};
     struct search_options o = {.setting = k->reruns.setting,
                                .model = has_faults ? &model_default : NULL,
-                               .runs = (uint64_t)(is_jvm(k) ? 1 : SEARCH_FACTOR) * search_runs(k),
+                               .runs = (uint64_t)(is_jvm(k) ? 1 : factor) * search_runs(k),
                                .until = TRIAGE_HEALTHY,
                                .share = &share,
                                .jobs = k->options->jobs,
@@ -184,15 +226,6 @@ static bool search_afresh(struct check *k, struct drd_error *e)
     search_close(&s);
     k->search = NULL;
     return is_good && (!*k->options->stop || error_set(e, DRD_EXIT_CANNOT, "interrupted"));
-}
-
-/* If new seeds seldom failed and no delay provokes the failure, seeds_try is too weak a check. */
-static bool wants_search(const struct check *k)
-{
-    const struct verify_case *c = &k->subject;
-    if (baseline_lacks_files(k->result->baseline) || verify_doubt_hides(k->result->doubt))
-        return false;
-    return k->result->doubt || (c->variation == VARY_SCHEDULE && !plan_delays(&c->plan));
 }
 
 /* ---- another failure of the same test ---- */
@@ -311,6 +344,10 @@ void check_settle(struct check *k)
         r->unchecked = MAX(r->unchecked, k->reruns.spoiled);
         text_copy(k->reruns.why_spoiled, r->why_unchecked, sizeof r->why_unchecked);
     }
+    if (!r->doubt && !check_has_failed(k))
+        r->doubt = cure_doubt(k);
+    if (verify_doubt_is_of_rule(r->doubt))
+        cure_line_compare(r);
     if (check_has_failed(k))
         r->verdict = VERIFY_FAILS;
     else
@@ -327,7 +364,7 @@ static enum verify_verdict own_verdict(const struct check *k)
         return VERIFY_FAILS;
     if (r->verdict != VERIFY_FAILS)
         return r->verdict;
-    if (r->doubt || !c->failed)
+    if (r->doubt || !c->failed || cure_doubt(k))
         return VERIFY_UNKNOWN;
 
     const struct stopping saved = {.attempt.series = SERIES_SEED, .old = {c->runs - 1, c->failed - 1}};
@@ -345,7 +382,7 @@ static bool is_open(const struct check *k)
 
 static bool stages_run(struct check *k, struct drd_error *e)
 {
-    bool (*const nearby[])(struct check *, struct drd_error *) = {visits_try, clocks_try, seeds_try};
+    bool (*const nearby[])(struct check *, struct drd_error *) = {visits_try, clocks_try, seeds_try, situation_repeat};
     if (!builds_compare(k, e))
         return false;
     for (size_t i = 0; i < sizeof nearby / sizeof *nearby; i++) {
@@ -354,7 +391,7 @@ static bool stages_run(struct check *k, struct drd_error *e)
         if (is_open(k) && !nearby[i](k, e))
             return false;
     }
-    if (!check_has_failed(k) && wants_search(k) && !search_afresh(k, e))
+    if (!check_has_failed(k) && (wants_failure_search(k) || lacks_situation(k)) && !search_afresh(k, e))
         return false;
     if (!check_has_failed(k) && !remains_find(k, e)) /* It may find the old failure. */
         return false;
@@ -398,6 +435,7 @@ bool verify_check(struct verify_result *r, const struct verify_options *o, struc
     if (!r->baseline && !r->subject.need.nodes && case_failure_is_of_raft(&r->subject.failure))
         r->subject.need = (struct raft_reach){.nodes = 1, .led = 1}; /* Version 0.2.0 saved no need. */
     text_copy(r->subject.test, k.subject.test, sizeof k.subject.test);
+    text_copy(r->subject.rule_test, k.subject.rule_test, sizeof k.subject.rule_test);
     text_copy(r->subject.select, k.subject.select, sizeof k.subject.select);
     bool is_good = (!r->subject.watch || watch_enable(r->subject.watch, e)) && target_build(&k, e);
     if (is_good) {
@@ -430,6 +468,7 @@ bool verify_check(struct verify_result *r, const struct verify_options *o, struc
     target_close(&k.target);
     case_fini(&k.subject);
     free(k.others.word);
+    free(k.reach);
     return is_good;
 }
 

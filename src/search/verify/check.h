@@ -17,6 +17,8 @@ struct check {
     bool has_recurred; /* the case's own failure */
     bool is_settled;
     const struct search *search;
+    struct raft_reach *reach; /* of each checked run of the new build, for cure.c */
+    size_t reaches;
 };
 
 /* ---- check.c ---- */
@@ -42,6 +44,14 @@ bool example_is_own(const struct check *k, const struct case_failure *f, const s
 bool example_note(struct check *k, const struct verify_example *x, const char *path, struct drd_error *e);
 /* The same for any run, as reruns.see. The context is the check. */
 bool example_see(void *context, const struct rerun *run, struct drd_error *e);
+
+/* ---- cure.c ---- */
+
+void cure_see(struct check *k, const struct triage_result *run);
+/* Counts again, because the old build's runs may have changed the need. */
+void cure_count(struct check *k);
+enum verify_doubt cure_doubt(const struct check *k);
+void cure_line_compare(struct verify_result *r);
 
 /* ---- compare.c ---- */
 

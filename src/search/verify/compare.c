@@ -61,6 +61,7 @@ static void count_copy(struct verify_case *to, const struct verify_case *from)
 {
     to->runs = from->runs;
     to->failed = from->failed;
+    to->right = from->right;
     to->needs_clock = from->needs_clock;
     to->need = from->need;
     case_others_set(to, from);
@@ -80,6 +81,7 @@ static bool old_turn_end(struct check *k, bool is_good)
     count_copy(&k->subject, baseline_case(old));
     count_copy(&k->result->subject, baseline_case(old));
     others_list(k);
+    cure_count(k);
     return is_good;
 }
 
@@ -168,7 +170,7 @@ static bool attempt_begin(struct comparison *c, struct drd_error *e)
     }
     c->tally = (struct tally){0};
     c->next = c->hidden = r->passes = r->shortened = r->blind = 0;
-    c->survivors = 0;
+    c->survivors = c->check->reaches = 0;
     r->doubt = DOUBT_NONE;
     if (c->old)
         case_conditions_set(&r->subject, baseline_case(c->old));
@@ -202,7 +204,8 @@ static bool is_past_failure(const struct comparison *c, const struct rerun *run)
         return true;
     const struct triage_answer *all = &run->outcome->answer;
     for (const struct triage_name *name = all->failure; name < all->failure + all->failures; name++) {
-        if (text_is(name->title, k->subject.failure.title))
+        const struct case_failure f = case_failure_make(name->kind, name->fingerprint, name->title);
+        if (text_is(name->title, k->subject.failure.title) && case_is_same(&k->subject, &f))
             return false;
     }
     if (case_is_same(&k->subject, &run->failure))
@@ -280,8 +283,10 @@ static bool run_see(void *context, const struct rerun *run, struct drd_error *e)
     c->next = MAX(c->next, run->variant->number + 1);
 
     const bool is_stranger = *f->fingerprint && !case_is_same(&k->subject, f) && !case_is_other(&k->subject, f);
-    if (is_stranger && is_sequential(c) && !check_has_failed(k))
+    if (is_stranger && is_sequential(c) && !check_has_failed(k)) {
+        cure_see(k, &run->outcome->result);
         return stranger_add(c, run, e);
+    }
     if (!example_see(k, run, e))
         return false;
 

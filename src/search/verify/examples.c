@@ -42,6 +42,7 @@ void example_fill(struct verify_example *x, const struct case_failure *f, const 
                   const char *path)
 {
     *x = (struct verify_example){.failure = *f, .site = verify_site_of(result)};
+    x->has_test_passed = result->kind == TRIAGE_RULE || (!result->red && !result->exit_status);
     /* The story of a broken rule says only that it did no harm. */
     if (result->kind == TRIAGE_RULE || result->kind == TRIAGE_FAULT_RULE) {
         snprintf(x->story, sizeof x->story, "%s [%.100s]", result->cause, result->reference);
@@ -88,11 +89,24 @@ bool example_note(struct check *k, const struct verify_example *x, const char *p
     return is_known || example_keep(first, path, e);
 }
 
+static void harmless_note(struct check *k, const struct rerun *run)
+{
+    const struct triage_result *result = &run->outcome->result;
+    const struct case_failure f = case_failure_make(result->kind, result->fingerprint, result->title);
+    const bool is_listed = case_is_beside(&k->subject, result) || case_is_other(&k->subject, &f);
+    if (is_listed && !*k->result->harmless.failure.fingerprint)
+        example_fill(&k->result->harmless, &f, result, run->path);
+}
+
 bool example_see(void *context, const struct rerun *run, struct drd_error *e)
 {
+    struct check *k = context;
     struct verify_example x;
-    if (!*run->failure.fingerprint)
+    cure_see(k, &run->outcome->result);
+    if (!*run->failure.fingerprint) {
+        harmless_note(k, run);
         return true;
+    }
     example_fill(&x, &run->failure, &run->outcome->result, run->path);
-    return example_note(context, &x, run->path, e);
+    return example_note(k, &x, run->path, e);
 }

@@ -23,6 +23,14 @@ unsigned old_series_length(const struct old_series *s)
     return (unsigned)strlen(s->outcome);
 }
 
+unsigned old_series_count(const struct old_series *s, unsigned variants, enum old_outcome outcome)
+{
+    unsigned count = 0;
+    for (unsigned i = 0; i < variants && s->outcome[i]; i++)
+        count += s->outcome[i] == (char)outcome;
+    return count;
+}
+
 struct rate old_series_rate(const struct old_series *s, unsigned first, unsigned last, bool counts_alike)
 {
     struct rate rate = {0};

@@ -9,6 +9,7 @@
 /* The letters are stored. */
 enum old_outcome {
     OLD_PASSED = '.',
+    OLD_RIGHT = 'r',    /* It met the situation of the broken rule, and decided rightly. */
     OLD_FAILED = 'F',   /* at the check of the failed run */
     OLD_ALIKE = 'f',    /* with the same fingerprint, at another check */
     OLD_OTHER = 'o',    /* in another way */
@@ -30,6 +31,7 @@ struct old_count {
 };
 
 unsigned old_series_length(const struct old_series *s);
+unsigned old_series_count(const struct old_series *s, unsigned variants, enum old_outcome outcome);
 /* Of the variants `first` to `last` - 1, as far as they were run. */
 struct rate old_series_rate(const struct old_series *s, unsigned first, unsigned last, bool counts_alike);
 

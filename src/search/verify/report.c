@@ -336,6 +336,14 @@ static void other_print(const struct verify_result *r, FILE *out)
     example_print(&r->other, out);
 }
 
+static void harmless_print(const struct verify_result *r, FILE *out)
+{
+    if (!*r->harmless.failure.fingerprint)
+        return;
+    fputs("ALSO       A node breaks another rule, without harm:\n", out);
+    example_print(&r->harmless, out);
+}
+
 static void failure_print(const struct verify_result *r, FILE *out)
 {
     static const char *const ways[STAGES] = {
@@ -346,15 +354,65 @@ static void failure_print(const struct verify_result *r, FILE *out)
         [STAGE_SEARCH] = " in a fresh search",
     };
     const bool is_same = verify_is_old_failure(r, &r->failure.failure, &r->failure.site);
-    const bool has_test_passed = r->failure.failure.kind == TRIAGE_RULE;
-    fprintf(out, "%s%s%s:\n",
-            has_test_passed ? "The test passes, but a node still breaks a rule" : "The test still fails",
-            ways[r->stage], is_same ? "" : ", in another way");
+    const enum triage_kind kind = r->failure.failure.kind;
+    const char *what = "The test still fails";
+    if (r->failure.has_test_passed && kind == TRIAGE_VIOLATION)
+        what = "The test passes, but Raft is still violated";
+    else if (r->failure.has_test_passed && (kind == TRIAGE_RULE || kind == TRIAGE_FAULT_RULE))
+        what = "The test passes, but a node still breaks a rule";
+    else if (kind == TRIAGE_FAULT_RULE)
+        what = "A node still breaks a rule";
+    fprintf(out, "%s%s%s:\n", what, ways[r->stage], is_same ? "" : ", in another way");
     example_print(&r->failure, out);
     if (is_same)
         return;
     fputs("           The old failure was ", out);
     old_site_print(r, out);
+}
+
+static void cured_print(const struct verify_result *r, FILE *out)
+{
+    const enum situation_kind kind = r->subject.need.situation.kind;
+    if (kind && case_failure_is_of_rule(&r->subject.failure))
+        site_print(&(struct verify_site){0}, "", r->subject.failure.title, out);
+    else
+        old_site_print(r, out);
+    if (kind)
+        fprintf(out, "           The situation came up in %u of %u runs, and %s each time.\n", r->cure.met,
+                r->cure.runs, situation_rows[kind].answer);
+    fprintf(out, "           The failure did not recur in %u runs", r->runs - r->blind + r->searched);
+    if (r->runs && r->searched)
+        fprintf(out, " (%u of them a fresh search)", r->searched);
+    if (r->nearby)
+        fprintf(out, ", nor in %u with nearby plans", r->nearby);
+    fputs(".\n", out);
+    remaining_rate_print(r, out);
+    if (!kind)
+        fputs("           This shows only that the test now passes.\n", out);
+}
+
+static void unmet_print(const struct verify_result *r, FILE *out)
+{
+    const struct verify_cure *cure = &r->cure;
+    fputs("The test passes, but ", out);
+    if (r->doubt == DOUBT_BROKEN)
+        fprintf(out, "a node may still have broken the rule in %u run%s", cure->broken, cure->broken == 1 ? "" : "s");
+    else if (cure->met)
+        fprintf(out, "the situation came up in only %u of %u runs", cure->met, cure->runs);
+    else if (cure->near)
+        fputs("no node had to decide in the state of the failure", out);
+    else
+        fputs(situation_rows[r->subject.need.situation.kind].absent, out);
+    fprintf(out, ".\n           The change may only have %s.",
+            r->doubt == DOUBT_BROKEN ? "hidden the harm" : "removed the trigger");
+    if (*cure->unchanged) {
+        fputc(' ', out);
+        text_plain(cure->unchanged, out);
+        fputs(" is unchanged.", out);
+    }
+    fputc('\n', out);
+    if (r->searched)
+        fprintf(out, "           DRD also searched %u other runs for the situation.\n", r->searched);
 }
 
 static void verdict_print(const struct verify_result *r, bool color, FILE *out)
@@ -369,16 +427,7 @@ static void verdict_print(const struct verify_result *r, bool color, FILE *out)
     fprintf(out, "%s%-10s%s ", term_code(color, rows[r->verdict].role), rows[r->verdict].label,
             term_code(color, TERM_PLAIN));
     switch (r->verdict) {
-    case VERIFY_CURED:
-        old_site_print(r, out);
-        fprintf(out, "           The failure did not recur in %u runs", r->runs - r->blind + r->searched);
-        if (r->runs && r->searched)
-            fprintf(out, " (%u of them a fresh search)", r->searched);
-        if (r->nearby)
-            fprintf(out, ", nor in %u with nearby plans", r->nearby);
-        fputs(".\n", out);
-        remaining_rate_print(r, out);
-        break;
+    case VERIFY_CURED: cured_print(r, out); break;
     case VERIFY_FAILS: failure_print(r, out); break;
     case VERIFY_UNKNOWN:
         if (baseline_lacks_files(r->baseline))
@@ -388,6 +437,8 @@ static void verdict_print(const struct verify_result *r, bool color, FILE *out)
                   out);
         else if (r->doubt == DOUBT_UNCHECKED)
             fputs("The unchecked runs may be those that would have failed.\n", out);
+        else if (verify_doubt_is_of_rule(r->doubt))
+            unmet_print(r, out);
         else if (r->doubt == DOUBT_BLIND)
             fputs("DRD could not have seen the failure in these runs.\n", out);
         else
@@ -428,7 +479,8 @@ void verify_print(const struct verify_result *r, bool color, FILE *out)
         text_plain(r->why_blind, out);
         fputc('\n', out);
     }
-    const bool is_doubt_relevant = r->doubt == DOUBT_GONE || (r->doubt && !r->failed);
+    const bool is_doubt_relevant =
+        r->doubt == DOUBT_GONE || (r->doubt && !r->failed && !verify_doubt_is_of_rule(r->doubt));
     if (is_doubt_relevant && !verify_doubt_hides(r->doubt) && !baseline_lacks_files(r->baseline))
         doubt_print(r, out);
     if (r->verdict != VERIFY_FAILS && r->environment.count)
@@ -439,6 +491,7 @@ void verify_print(const struct verify_result *r, bool color, FILE *out)
     else if (r->verdict == VERIFY_CURED)
         none_remaining_print(&r->remains, out);
     other_print(r, out);
+    harmless_print(r, out);
 }
 
 static void own_print(const struct verify_result *r, FILE *out)

@@ -73,6 +73,22 @@ static void json_places(struct json_writer *j, const struct verify_result *r)
     jw_end(j);
 }
 
+static void json_situation(struct json_writer *j, const struct verify_result *r)
+{
+    jw_key(j, "situation");
+    if (!r->subject.need.situation.kind) {
+        jw_null(j);
+        return;
+    }
+    jw_object(j);
+    jw_put_string(j, "id", situation_rows[r->subject.need.situation.kind].id);
+    jw_put_uint(j, "runs", r->cure.runs);
+    jw_put_uint(j, "met", r->cure.met);
+    jw_put_uint(j, "broken", r->cure.broken);
+    jw_put_text(j, "unchanged", r->cure.unchanged);
+    jw_end(j);
+}
+
 static void json_result(struct json_writer *j, const struct verify_result *r)
 {
     static const char *const doubts[DOUBTS] = {[DOUBT_NONE] = "",
@@ -82,7 +98,9 @@ static void json_result(struct json_writer *j, const struct verify_result *r)
                                                [DOUBT_OTHER] = "other",
                                                [DOUBT_NO_OLD_BUILD] = "no_old_build",
                                                [DOUBT_UNCHECKED] = "unchecked",
-                                               [DOUBT_BLIND] = "not_seen"};
+                                               [DOUBT_BLIND] = "not_seen",
+                                               [DOUBT_UNMET] = "unreached",
+                                               [DOUBT_BROKEN] = "not_seen"};
     static const char *const stages[STAGES] = {[STAGE_REPEAT] = "repeat",
                                                [STAGE_VISIT] = "visit",
                                                [STAGE_CLOCK] = "clock",
@@ -121,7 +139,8 @@ static void json_result(struct json_writer *j, const struct verify_result *r)
     jw_put_text(j, "doubt", doubts[r->doubt]);
     jw_put_text(j, "found_by", r->verdict == VERIFY_FAILS ? stages[r->stage] : "");
     json_example(j, "failure", r, &r->failure);
-    json_example(j, "other", r, &r->other);
+    json_example(j, "other", r, *r->other.failure.fingerprint ? &r->other : &r->harmless);
+    json_situation(j, r);
     json_remains(j, r);
     jw_put_uint(j, "real_ns", (uint64_t)(r->seconds * 1e9));
     jw_end(j);

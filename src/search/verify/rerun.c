@@ -163,7 +163,8 @@ struct case_failure rerun_failure(const struct verify_case *c, const struct tria
     if (renamed)
         return *renamed;
 
-    const bool is_failure = run_outcome_of(f.kind) == RUN_FAILED || case_is_same(c, &f);
+    const bool has_failed = run_outcome_of(f.kind) == RUN_FAILED && !case_is_beside(c, result);
+    const bool is_failure = has_failed || case_is_same(c, &f);
     return is_failure ? f : (struct case_failure){.kind = TRIAGE_HEALTHY};
 }
 

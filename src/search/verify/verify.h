@@ -42,6 +42,8 @@ enum verify_doubt {
     DOUBT_OTHER,        /* most runs ended in another failure first */
     DOUBT_UNCHECKED,    /* the unchecked runs may hide the failure */
     DOUBT_BLIND,        /* DRD could not have seen the failure in most runs */
+    DOUBT_UNMET,        /* the situation of the broken rule came up too seldom */
+    DOUBT_BROKEN,       /* a node may still break that rule */
     DOUBTS
 };
 
@@ -49,6 +51,11 @@ enum verify_doubt {
 static inline bool verify_doubt_hides(enum verify_doubt doubt)
 {
     return doubt == DOUBT_UNCHECKED || doubt == DOUBT_BLIND;
+}
+
+static inline bool verify_doubt_is_of_rule(enum verify_doubt doubt)
+{
+    return doubt == DOUBT_UNMET || doubt == DOUBT_BROKEN;
 }
 
 /* Which runs showed that the test still fails. */
@@ -64,6 +71,7 @@ struct verify_example {
     struct case_failure failure; /* no fingerprint: there is none */
     char story[520], shown[520]; /* for JSON, and with short names */
     struct verify_site site;
+    bool has_test_passed;
     char run[REFS_ID + 1]; /* in the store; "" if it was not kept */
 };
 
@@ -73,6 +81,15 @@ struct verify_remains {
     unsigned stalls, unweighed; /* as in struct weak_check */
     struct verify_example example;
     struct pause pause;
+};
+
+/* What the new build did in the situation of the broken rule. All count runs. */
+struct verify_cure {
+    unsigned runs;                  /* in which DRD could have seen it */
+    unsigned met;                   /* It came up in a state in which the old build failed, and was decided rightly. */
+    unsigned near;                  /* the same in any state */
+    unsigned broken;                /* A node broke the rule in it, or may have. */
+    char unchanged[SCHEDULE_PLACE]; /* the line of the wrong decision, if it is known to be unchanged; else "" */
 };
 
 struct verify_result {
@@ -105,6 +122,8 @@ struct verify_result {
     size_t moves;
     uint64_t survives; /* ns: the longest delay with which the new build passed; 0: not known */
     struct verify_example failure, other;
+    struct verify_example harmless; /* another broken rule, which does not count */
+    struct verify_cure cure;
     struct verify_remains remains;
     struct drd_error error; /* of VERIFY_ERROR */
     double seconds;

@@ -194,12 +194,18 @@ static bool is_on_every_server(struct step *s, uint64_t index)
     return true;
 }
 
-/* T07: an entry of an earlier term, with no entry of the leader's own term on a majority, whatever was counted. */
-bool commit_check_earlier_term(struct step *s, uint64_t index, bool majority)
+bool commit_is_too_early(struct step *s, uint64_t index)
 {
     const struct raft_slot *slot = raft_node_slot(s->node, index);
-    if (!slot || slot->variant->term >= s->node->leading || is_protected(s, index) || is_on_every_server(s, index))
+    return slot && slot->variant->term < s->node->leading && !is_protected(s, index) && !is_on_every_server(s, index);
+}
+
+/* T07, whatever was counted. */
+bool commit_check_earlier_term(struct step *s, uint64_t index, bool majority)
+{
+    if (!commit_is_too_early(s, index))
         return false;
+    const struct raft_slot *slot = raft_node_slot(s->node, index);
     struct raft_break *b = commit_broken(s, RAFT_T07, index);
     const char *by = majority ? acknowledger(s, count_completed(s->node, index)) : "";
     break_text(b, majority ? "counted" : "alone",

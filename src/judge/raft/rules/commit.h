@@ -40,6 +40,8 @@ bool count_includes(void *count, const char *id);
 bool count_is_majority(struct step *s, struct count *c, bool *known);
 /* Adds a break of the leader that committed `index`, at the event that let it count. */
 struct raft_break *commit_broken(struct step *s, enum raft_class class, uint64_t index);
+/* Whether the leader's entry is of an earlier term, and no entry of its own term is on a majority. */
+bool commit_is_too_early(struct step *s, uint64_t index);
 /* Reports T07, and returns true, if the entry is of an earlier term and no later entry protects it. */
 bool commit_check_earlier_term(struct step *s, uint64_t index, bool majority);
 

@@ -58,8 +58,8 @@ static struct vote_asked *asked_higher(struct voter *v, const char *from, uint64
     return found;
 }
 
-/* The end of a node's log; false: not known. It may have lost what it had in an earlier incarnation. */
-static bool log_end(struct raft_node *n, uint64_t *last, uint64_t *term)
+/* A node may have lost what it had in an earlier incarnation. */
+bool vote_log_end(struct raft_node *n, uint64_t *last, uint64_t *term)
 {
     const struct raft_slot *slot = raft_node_slot(n, n->last);
     *last = n->last;
@@ -77,7 +77,7 @@ static void asked_add(struct step *s, struct voter *v, const struct raft_message
                                         .index = m->prev_index, .log_term = m->prev_term, .thread = s->fact->thread}};
     a->is_outdated = is_outdated;
     text_copy(m->from, a->from, RAFT_NODE_NAME);
-    if (!log_end(s->node, &a->own_last, &a->own_last_term))
+    if (!vote_log_end(s->node, &a->own_last, &a->own_last_term))
         a->own_last_term = 0;
 }
 
@@ -140,8 +140,7 @@ static void voted_twice(struct step *s, struct voter *v, const struct vote_cast 
 
 /* --- T04, T18: a vote for a log that is behind --- */
 
-/* 5.4.1: whether a log that ends with an entry of `term` at `last` is less up to date than the other. */
-static bool is_behind(uint64_t last, uint64_t term, uint64_t other_last, uint64_t other_term)
+bool vote_is_behind(uint64_t last, uint64_t term, uint64_t other_last, uint64_t other_term)
 {
     return term < other_term || (term == other_term && last < other_last);
 }
@@ -157,7 +156,7 @@ static void voted_behind(struct step *s, const struct vote_asked *asked, uint64_
     const struct raft_slot *slot = raft_node_slot(n, n->last);
     const struct raft_letter *heard = &n->book.heard;
     bool was_right =
-        asked && asked->own_last_term && !is_behind(its->last, its->term, asked->own_last, asked->own_last_term);
+        asked && asked->own_last_term && !vote_is_behind(its->last, its->term, asked->own_last, asked->own_last_term);
     /* What came after the request: entries of a leader of this term, or a later one, could not have changed the decision,
      * which was made when the term was taken over; those of an earlier leader should have been refused by then. */
     bool after = was_right && heard->at.how != RAFT_HOW_NONE && heard->at.order > asked->letter.at.order;
@@ -228,7 +227,7 @@ static bool may_count_differently(const struct step *s)
 static bool request_suffices(const struct raft_node *candidate, uint64_t term, const struct position *own)
 {
     const struct raft_letter *r = &candidate->shown_request;
-    return r->term == term && !is_behind(r->index, r->log_term, own->last, own->term);
+    return r->term == term && !vote_is_behind(r->index, r->log_term, own->last, own->term);
 }
 
 /* The candidate's log, `its`, is behind the voter's, `own`. If its request was not, the voter judged rightly: reports T03
@@ -279,7 +278,7 @@ static bool check_up_to_date(struct step *s, struct votes *votes, struct voter *
         its = (struct position){other->candidacy.last, other->candidacy.last_term};
     else
         return false;
-    if (!log_end(s->node, &own.last, &own.term) || !is_behind(its.last, its.term, own.last, own.term) ||
+    if (!vote_log_end(s->node, &own.last, &own.term) || !vote_is_behind(its.last, its.term, own.last, own.term) ||
         leads_already(s, candidate, term) || may_be_seen_late(s, term))
         return true;
     struct step of = {s->model, step_node(s, candidate), s->cluster, s->fact};
@@ -383,7 +382,7 @@ static void stood(struct step *s, struct voter *v, uint64_t term)
     v->stood_term = term;
     v->stood_before = v->stood;
     v->stood = s->model->facts;
-    if (!log_end(s->node, &v->stood_last, &v->stood_last_term) || may_have_longer_log(s->node))
+    if (!vote_log_end(s->node, &v->stood_last, &v->stood_last_term) || may_have_longer_log(s->node))
         v->stood_last_term = 0;
 }
 
@@ -395,7 +394,7 @@ static void role_see(struct step *s, struct voter *v)
     if ((f->role != DRD_CANDIDATE && f->role != DRD_LEADER) || f->loaded || f->term == c->term)
         return;
     *c = (struct vote_candidacy){f->term, .at = step_witness(s, RAFT_HOW_STATED, true)};
-    if (!log_end(s->node, &c->last, &c->last_term) || may_have_longer_log(s->node))
+    if (!vote_log_end(s->node, &c->last, &c->last_term) || may_have_longer_log(s->node))
         c->last_term = 0;
 }
 
@@ -452,7 +451,7 @@ static void vote(struct step *s, struct votes *votes, struct voter *v, uint64_t 
     struct vote_cast *c = &v->cast[v->casts++ % VOTER_CASTS];
     *c = (struct vote_cast){.term = term, .protocol = protocol, .at = step_witness(s, RAFT_HOW_STATED, true), .unsynced = unsynced};
     text_copy(candidate, c->candidate, RAFT_NODE_NAME);
-    if (!compared && log_end(s->node, &c->own_last, &c->own_last_term))
+    if (!compared && vote_log_end(s->node, &c->own_last, &c->own_last_term))
         c->own_at = raft_node_slot(s->node, s->node->last)->witness;
 }
 

@@ -100,6 +100,11 @@ struct votes {
 /* The node's vote in a term for this candidate; any other candidate than this one if `other`. NULL: none is known. */
 struct vote_cast *vote_cast_find(struct voter *v, uint64_t term, const char *candidate, const char *protocol, bool other);
 
+/* The end of a node's log; false: not known. */
+bool vote_log_end(struct raft_node *n, uint64_t *last, uint64_t *term);
+/* 5.4.1: whether a log that ends with an entry of `term` at `last` is less up to date than the other. */
+bool vote_is_behind(uint64_t last, uint64_t term, uint64_t other_last, uint64_t other_term);
+
 /* rules/late.c: commands of clients, and what becomes of them when the node leads no more. */
 void late_command(struct step *s, struct voter *v, const struct raft_message *m);
 void late_append(struct step *s, struct voter *v);
