@@ -195,6 +195,8 @@ void diagnostic_add_asides(struct diagnostic *d, const struct verdict *v)
     const enum claim_kind cause = claims_cause_kind(&v->claims);
     const bool is_rule_alone = !v->finding || cause_is_only_possible(&v->cause, v->finding);
     threads_aside(d, v);
+    if (v->possible)
+        possible_aside(d, v);
     if (v->finding && !verdict_is_about_finding(v))
         violation_aside(d, v);
     else if (v->cause.rule_break && is_rule_alone && cause != CLAIM_RULE)

@@ -73,7 +73,7 @@ static void json_finding(struct json_writer *j, const struct verdict *v, const s
     char *text = verdict_headline_text(v, f);
     jw_put_string(j, "text", text);
     free(text);
-    jw_put_bool(j, "seen", f->seen);
+    jw_put_bool(j, "seen", raft_finding_grade(v->model, f) == GRADE_SEEN);
     jw_put_known(j, "index", f->index);
     jw_put_known(j, "term", f->term);
     json_nodes(j, v, f);
@@ -118,12 +118,18 @@ static void json_autopsy_problem(struct json_writer *j, const struct autopsy_rep
     jw_end(j);
 }
 
+/* A possible violation gives way to a difference in the data, which was seen. May return NULL. */
+static const struct raft_finding *first_finding(const struct verdict *v)
+{
+    return v->possible && v->status != VERDICT_VIOLATED ? v->possible->finding : v->finding;
+}
+
 static void json_verdict(struct json_writer *j, const struct verdict *v)
 {
     jw_put_object(j, "verdict");
     jw_put_string(j, "status", verdict_status_names[v->status]);
-    if (v->finding) /* The member is promised for each violation, also if that is not the failure. */
-        json_finding(j, v, v->finding);
+    if (first_finding(v)) /* The member is promised for each violation, also if that is not the failure. */
+        json_finding(j, v, first_finding(v));
     else if (v->claims.failure == CLAIM_DIFFERENCE)
         states_verdict_json(v, j);
     else if (v->claims.failure == CLAIM_AUTOPSY)
@@ -288,7 +294,7 @@ static void json_breaks(struct json_writer *j, const struct verdict *v)
             continue;
         jw_object(j);
         json_class(j, v, b);
-        jw_put_bool(j, "likely", b->likely);
+        jw_put_bool(j, "likely", raft_break_grade(v->model, b) != GRADE_SEEN);
         json_alternative(j, b);
         jw_put_uint(j, "times", b->count);
         jw_end(j);
@@ -300,7 +306,7 @@ static void json_also(struct json_writer *j, const struct verdict *v)
 {
     jw_put_array(j, "also_seen");
     for (size_t i = 0; i < v->model->findings; i++) {
-        if (&v->model->finding[i] == v->finding)
+        if (&v->model->finding[i] == first_finding(v))
             continue;
         jw_object(j);
         json_finding(j, v, &v->model->finding[i]);

@@ -94,7 +94,9 @@ void threads_aside(struct diagnostic *d, const struct verdict *v);
 
 /* violation.c */
 void violation_aside(struct diagnostic *d, const struct verdict *v); /* its one line below another subject */
-void diagnostic_add_doubt(struct diagnostic *d, const struct verdict *v);
+/* These two are for v->possible. */
+void possible_aside(struct diagnostic *d, const struct verdict *v);
+void possible_sections(struct doc *d, const struct verdict *v);
 void violation_summarize(struct summary *out, const struct verdict *v);
 
 /* crash.c */

@@ -227,7 +227,8 @@ static void others_describe(struct diagnostic *d, const struct verdict *v)
     size_t count = 0;
     for (size_t i = 0; i < v->others; i++) {
         const bool is_subject = v->is_violation_apart && v->other[i].item == v->account->item;
-        if (is_subject || failed_test_is_told(v, &v->other[i]))
+        const bool is_aside = v->possible && v->other[i].violation;
+        if (is_subject || is_aside || failed_test_is_told(v, &v->other[i]))
             continue;
         first = first ?: &v->other[i];
         count++;

@@ -53,13 +53,18 @@ bool safety_is_aside(const struct explanation *x)
 {
     const struct verdict *v = x->verdict;
     const bool has_other_subject = clues_show_trouble(v->clues) || (v->stalls && !v->stalls->is_brief);
-    const bool is_at_stake = v->finding || v->model->breaks || (v->states && v->states->is_asked);
+    const bool is_at_stake = v->model->findings || v->model->breaks || (v->states && v->states->is_asked);
     return x->is_short && has_other_subject && !is_at_stake;
 }
 
 void verdict_section(struct doc *d, const struct explanation *x, enum doc_style style)
 {
     const struct verdict *v = x->verdict;
+    if (v->possible) {
+        possible_sections(d, v);
+        return;
+    }
+
     const bool has_details = v->model->nodes || v->record.gaps.count > 1;
     doc_section(d, SECTION_VERDICT);
     doc_say(d, style, NULL, "%s%s", verdict_text(v), has_details && safety_is_aside(x) ? " (-v for details)" : "");

@@ -10,12 +10,10 @@ static void outage_screen(struct diagnostic *d, const struct explanation *x, con
 {
     const struct verdict *v = x->verdict;
     char *headline = verdict_short_headline(v, v->finding);
-    diagnostic_add_doubt(d, v);
     stall_describer.screen(d, x, claim);
     d->is_warning = false;
-    diagnostic_note(d, NOTE_HARM, "Earlier, at %.1f s: %s%s. The cluster kept committing after that, until %.1f s.",
-                    (double)v->violated / 1e9, headline, v->finding->seen ? "" : " (inferred)",
-                    (double)v->worked_until / 1e9);
+    diagnostic_note(d, NOTE_HARM, "Earlier, at %.1f s: %s. The cluster kept committing after that, until %.1f s.",
+                    (double)v->violated / 1e9, headline, (double)v->worked_until / 1e9);
     free(headline);
 }
 

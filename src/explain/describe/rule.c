@@ -6,6 +6,7 @@
 #include "screen/parts.h"
 #include "sections/raft.h"
 #include "util/text.h"
+#include "verdict/grade_words.h"
 
 static void rule_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
 {
@@ -18,6 +19,8 @@ static void rule_screen(struct diagnostic *d, const struct explanation *x, const
     } else {
         d->is_warning = !verdict_rule_fails(v);
         break_describe(d, v, CLAIM_SEEN);
+        if (verdict_doubts(v))
+            diagnostic_make_possible(d, v);
         diagnostic_note(d, NOTE_HARM, "DRD saw no violation of Raft's properties follow from it in this run.");
     }
     diagnostic_finish_raft(d, v);
@@ -27,7 +30,7 @@ void rule_aside(struct diagnostic *d, const struct verdict *v)
 {
     const struct raft_break *b = v->cause.rule_break;
     diagnostic_note(d, NOTE_ASIDE, "rule %s %s broken%s (see RULE)", raft_classes[b->class].id,
-                    b->likely ? "may have been" : "was",
+                    raft_break_grade(v->model, b) == GRADE_SEEN ? "was" : "may have been",
                     v->is_after_failure ? " after this failure" : ", but DRD saw no link to this");
 }
 
@@ -80,6 +83,7 @@ static void rule_summary(struct summary *out, const struct conclusion *c, const 
     const struct raft_break *b = c->verdict.cause.rule_break;
     out->word = "rule";
     break_summarize(out, &c->verdict, b);
+    snprintf(out->title, sizeof out->title, "%s%s", grade_prefix(raft_break_grade(c->model, b)), break_title(b));
     snprintf(out->story, sizeof out->story, "no violation of Raft was seen%s%s",
              *b->library ? "; the bug is in the library " : "", b->library);
 }

@@ -13,6 +13,7 @@
 #include "sections/raft.h"
 #include "util/text.h"
 #include "verdict/data_words.h"
+#include "verdict/grade_words.h"
 #include "verdict/names.h"
 
 /* ---- the first screen ---- */
@@ -33,10 +34,29 @@ static void recovery_describe(struct diagnostic *d, const struct verdict *v)
                         (double)v->violated / 1e9, (double)v->worked_until / 1e9);
 }
 
-void diagnostic_add_doubt(struct diagnostic *d, const struct verdict *v)
+/* The title of a violation that was seen is its cause. That of a possible violation is the violation itself. */
+static void title_describe(struct diagnostic *d, const struct verdict *v, const char *headline)
 {
-    if (verdict_doubt(v))
-        diagnostic_note(d, NOTE_DETAIL, "this is a violation only if %s", verdict_doubt(v));
+    const bool has_cause = v->cause.evidence != CLAIM_POSSIBLE;
+    const bool is_seen = raft_finding_grade(v->model, v->finding) == GRADE_SEEN;
+    if (has_cause) {
+        break_describe(d, v, v->cause.evidence);
+        if (is_seen) {
+            diagnostic_note(d, NOTE_HARM, "Result: %s", headline);
+            return;
+        }
+        diagnostic_note(d, NOTE_HARM, "Cause: %s", d->title);
+    } else {
+        decision_describe(d, v);
+    }
+
+    diagnostic_title(d, v->cause.evidence, "%s", headline);
+    if (!is_seen)
+        diagnostic_make_possible(d, v);
+    else
+        diagnostic_note(d, NOTE_HARM, "DRD found no cause: %s.",
+                        v->finding->is_from_start ? "it happened before the recording began"
+                                                  : "it saw no broken rule that leads to this");
 }
 
 static void violation_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
@@ -45,18 +65,7 @@ static void violation_screen(struct diagnostic *d, const struct explanation *x, 
     const struct verdict linked = verdict_without_unlinked_rule(verdict_violation(x->verdict));
     const struct verdict *v = &linked;
     char *headline = verdict_short_headline(v, v->finding);
-    const char *inferred = v->finding->seen ? "" : " (inferred)";
-    diagnostic_add_doubt(d, v);
-    if (v->cause.evidence != CLAIM_POSSIBLE) {
-        break_describe(d, v, v->cause.evidence);
-        diagnostic_note(d, NOTE_HARM, "Result: %s%s", headline, inferred);
-    } else {
-        diagnostic_title(d, CLAIM_POSSIBLE, "%s%s", headline, inferred);
-        decision_describe(d, v);
-        diagnostic_note(d, NOTE_HARM, "DRD found no cause: %s.",
-                        v->finding->is_from_start ? "it happened before the recording began"
-                                                  : "it saw no broken rule that leads to this");
-    }
+    title_describe(d, v, headline);
     char entry[KEY_ENTRY_WORDS];
     struct verdict renamed = *v;
     renamed.has_short_names = true;
@@ -72,13 +81,18 @@ static void violation_screen(struct diagnostic *d, const struct explanation *x, 
 void violation_aside(struct diagnostic *d, const struct verdict *v)
 {
     const char *name = raft_property_names[v->finding->property].name;
-    const char *verb = verdict_doubt(v) ? "may be" : "was";
     if (v->is_after_failure)
-        diagnostic_note(d, NOTE_ASIDE, "%s %s violated after this failure (see VERDICT)", name, verb);
+        diagnostic_note(d, NOTE_ASIDE, "%s was violated after this failure (see VERDICT)", name);
     else if (v->is_violation_apart)
-        diagnostic_note(d, NOTE_ASIDE, "%s %s violated elsewhere in this run (see VERDICT)", name, verb);
+        diagnostic_note(d, NOTE_ASIDE, "%s was violated elsewhere in this run (see VERDICT)", name);
     else
-        diagnostic_note(d, NOTE_ASIDE, "%s %s violated in this run (see VERDICT)", name, verb);
+        diagnostic_note(d, NOTE_ASIDE, "%s was violated in this run (see VERDICT)", name);
+}
+
+void possible_aside(struct diagnostic *d, const struct verdict *v)
+{
+    diagnostic_note(d, NOTE_ASIDE, "a violation of %s is possible (see VERDICT)",
+                    raft_property_names[v->possible->finding->property].name);
 }
 
 /* ---- the sections ---- */
@@ -86,12 +100,12 @@ void violation_aside(struct diagnostic *d, const struct verdict *v)
 static void headline_section(struct doc *d, const struct verdict *v)
 {
     char *headline = verdict_headline_text(v, v->finding);
-    const char *inferred = v->finding->seen ? "" : " (inferred)";
+    char doubt[GRADE_WORDS];
+    const unsigned doubts = verdict_doubts(v);
     doc_section(d, SECTION_VERDICT);
-    if (verdict_doubt(v))
-        doc_say(d, DOC_BAD, NULL, "unknown; if %s: %s%s", verdict_doubt(v), headline, inferred);
-    else
-        doc_say(d, DOC_BAD, NULL, "%s%s", headline, inferred);
+    doc_say(d, doubts ? DOC_WARN : DOC_BAD, NULL, "%s", headline);
+    if (doubts)
+        doc_line(d, "not certain: %s", grade_doubt(doubts, doubt));
     free(headline);
 
     char entry[KEY_ENTRY_WORDS];
@@ -110,6 +124,15 @@ static void cause_sections(struct doc *d, const struct explanation *x)
     decision_replay_section(d, x);
     proof_sections(d, x);
     chain_section(d, x);
+}
+
+void possible_sections(struct doc *d, const struct verdict *v)
+{
+    struct verdict possible = *v;
+    possible.finding = v->possible->finding;
+    possible.cause = v->possible->cause;
+    headline_section(d, &possible);
+    finding_sections(d, &possible);
 }
 
 static void violation_sections(struct doc *d, const struct explanation *x)
@@ -167,7 +190,7 @@ void violation_summarize(struct summary *out, const struct verdict *v)
 static void violation_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
 {
     (void)run;
-    out->word = "violated";
+    out->word = c->kind == CONCLUSION_POSSIBLE ? "possible" : "violated";
     violation_summarize(out, &c->verdict);
 }
 

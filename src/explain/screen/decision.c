@@ -7,6 +7,7 @@
 #include "proof/proof.h"
 #include "screen/parts.h"
 #include "util/text.h"
+#include "verdict/grade_words.h"
 #include "verdict/names.h"
 
 #define CALLERS_NAMED 2
@@ -126,11 +127,23 @@ void break_describe(struct diagnostic *d, const struct verdict *v, enum claim_ev
     const struct raft_break *b = v->cause.rule_break;
     char says[SENTENCE_MAX];
     d->class = b->class;
-    diagnostic_title(d, evidence, "%s%s", v->cause.certainty == CERTAINTY_LIKELY ? "likely: " : "",
-                     short_text(v, &b->says, says));
+    const char *prefix = v->cause.certainty == CERTAINTY_LIKELY ? "likely: " : "";
+    if (d->is_warning && verdict_doubts(v)) /* The rule is the finding, and not the cause of another. */
+        prefix = grade_prefix(GRADE_POSSIBLE);
+    diagnostic_title(d, evidence, "%s%s", prefix, short_text(v, &b->says, says));
     decision_describe(d, v);
     evidence_describe(d, v);
     diagnostic_note(d, NOTE_RULE, "%s (%s)", raft_classes[b->class].rule, raft_classes[b->class].reference);
+}
+
+void diagnostic_make_possible(struct diagnostic *d, const struct verdict *v)
+{
+    char title[DIAGNOSTIC_TEXT - GRADE_WORDS], words[GRADE_WORDS];
+    text_copy(d->title, title, sizeof title);
+    diagnostic_title(d, d->evidence, "%s. To decide, %s.", title, grade_step(v, verdict_doubts(v), words));
+    d->is_warning = d->is_possible = true;
+    if (v->finding) /* A rule has its own words for its doubt. */
+        diagnostic_note(d, NOTE_UNSEEN, "This is not certain: %s.", grade_doubt(verdict_doubts(v), words));
 }
 
 /* A debugger finds the line by its visit. Without one, it stops at the event. */

@@ -120,6 +120,7 @@ struct diagnostic {
     char title[DIAGNOSTIC_TEXT];  /* the cause, if one is proved or seen; otherwise what failed; "": nothing did */
     enum claim_evidence evidence; /* of the title; CLAIM_POSSIBLE: it names no cause */
     bool is_warning;              /* The command passed, and no property of Raft is known to be violated. */
+    bool is_possible;             /* The title ends with the step that would decide it, so it is never cut. */
     enum raft_class class;        /* RAFT_T00: none */
     struct diagnostic_place place[DIAGNOSTIC_PLACES];
     size_t places;

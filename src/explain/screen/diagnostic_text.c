@@ -61,7 +61,7 @@ static void rows_print(const struct canvas *c, const char *text, size_t column, 
  * never cut, because it may end with the part in which two commands differ. */
 static bool tells_result(const struct diagnostic *d, bool is_title)
 {
-    return d->logs.rows && is_title == (d->evidence == CLAIM_POSSIBLE);
+    return d->logs.rows && is_title == (d->evidence == CLAIM_POSSIBLE || d->is_possible);
 }
 
 static size_t note_rows(const struct diagnostic *d)
@@ -78,7 +78,8 @@ static void title_print(const struct canvas *c)
     else
         text_copy(diagnostic_level(d), level, sizeof level);
     fprintf(c->out, "%s%s%s%s: ", d->is_warning ? c->style.warn : c->style.bad, level, c->style.plain, c->style.strong);
-    rows_print(c, d->title, strlen(level) + strlen(": "), "  ", tells_result(d, true) ? TEXT_ROWS_ALL : TEXT_ROWS);
+    const bool is_whole = tells_result(d, true) || d->is_possible;
+    rows_print(c, d->title, strlen(level) + strlen(": "), "  ", is_whole ? TEXT_ROWS_ALL : TEXT_ROWS);
     fprintf(c->out, "%s\n", c->style.plain);
 }
 

@@ -10,6 +10,8 @@
 #define REASONS_MOST 5
 
 /* decision.c: the broken rule as the title, with its place and its evidence. */
+/* Follows the title of a finding that was not seen, and ends it with the step that would decide the finding. */
+void diagnostic_make_possible(struct diagnostic *d, const struct verdict *v);
 void break_describe(struct diagnostic *d, const struct verdict *v, enum claim_evidence evidence);
 void decision_describe(struct diagnostic *d, const struct verdict *v); /* only the place */
 /* The last notes of a screen about Raft's safety, and the label of its stop. */

@@ -13,6 +13,7 @@
 #include "sections/raft.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/grade_words.h"
 #include "verdict/names.h"
 
 #define BREAKS_SHOWN 6
@@ -31,6 +32,8 @@ static const char *certainty_prefix(const struct verdict *v)
 {
     if (v->cause.certainty == CERTAINTY_PROVED)
         return "proved: ";
+    if (!v->finding && !v->cause.explains_crash && verdict_doubts(v))
+        return grade_prefix(GRADE_POSSIBLE);
     const bool is_likely = v->cause.certainty == CERTAINTY_LIKELY && !cause_is_only_possible(&v->cause, v->finding);
     return is_likely ? "likely: " : "";
 }
@@ -74,7 +77,7 @@ void other_breaks_section(struct doc *d, const struct verdict *v)
             doc_line(d, "and more (drd explain --json)");
             return;
         }
-        break_say(d, v, "", b);
+        break_say(d, v, grade_prefix(raft_break_grade(v->model, b)), b);
     }
 }
 

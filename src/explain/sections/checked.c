@@ -105,7 +105,7 @@ void checked_section(struct doc *d, const struct verdict *v)
 {
     size_t count;
     size_t *order = checked_clusters_sorted(v, &count);
-    const bool is_healthy = count && !v->finding;
+    const bool is_healthy = count && !v->model->findings;
     const bool has_compared = v->model->messages || v->model->committed || v->record.evidence.writes;
     doc_section(d, SECTION_CHECKED);
     if (count > 1 || is_healthy)

@@ -22,7 +22,8 @@ const struct raft_break *triage_rule(const struct raft_model *m, bool harmful)
     const struct raft_break *first = NULL;
     for (size_t i = 0; i < m->breaks; i++) {
         const struct raft_break *b = &m->rule_break[i];
-        if (!b->likely && (!harmful || b->spoils != RAFT_SPOILS_NOTHING) && (!first || b->at.order < first->at.order))
+        if (raft_break_grade(m, b) == GRADE_SEEN && (!harmful || b->spoils != RAFT_SPOILS_NOTHING) &&
+            (!first || b->at.order < first->at.order))
             first = b;
     }
     return first;
@@ -112,7 +113,7 @@ bool triage_before(const struct conclusion *c, const struct conclusion_run *run,
     struct before b = {.c = c, .run = run, .out = out};
     const struct raft_break *rule = triage_rule(c->model, false);
     *out = (struct verdict_fingerprint){0};
-    if (c->kind == CONCLUSION_VIOLATION)
+    if (c->kind == CONCLUSION_VIOLATION || c->kind == CONCLUSION_POSSIBLE)
         return !c->verdict.autopsy && fingerprint_before_raft(&c->verdict, c->verdict.cause.rule_break, out);
     if (c->crashed) {
         name_crash(&b);

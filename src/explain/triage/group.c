@@ -150,12 +150,22 @@ bool triage_is_unacceptable(const struct triage_result *r)
     return run_outcome_of(r->kind) == RUN_UNCHECKED && !completion_is_left_out(r->completion);
 }
 
+bool triage_is_undecided(const struct triage_group *g)
+{
+    return triage_group_kind(g) == TRIAGE_POSSIBLE && !g->known;
+}
+
 int triage_exit(const struct triage *t)
 {
     if (triage_new(t))
         return DRD_EXIT_DIFFERS;
+    for (size_t i = 0; i < t->groups; i++) {
+        if (triage_is_undecided(&t->group[i]))
+            return DRD_EXIT_CANNOT;
+    }
     for (size_t i = 0; i < t->runs; i++) {
-        if (triage_is_unacceptable(&t->run[i].result))
+        const struct triage_result *r = &t->run[i].result;
+        if (r->kind == TRIAGE_POSSIBLE ? r->has_error : triage_is_unacceptable(r))
             return DRD_EXIT_CANNOT;
     }
     return DRD_EXIT_OK;
@@ -204,6 +214,8 @@ void triage_share(const struct triage *t, const struct triage_group *g, char *ou
 
 const char *triage_state(const struct triage *t, const struct triage_group *g)
 {
+    if (triage_group_kind(g) == TRIAGE_POSSIBLE)
+        return g->known ? "known" : "possible";
     if (!triage_is_failure(t, g))
         return "rule";
     if (g->rate.is_worse)

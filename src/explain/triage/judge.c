@@ -26,6 +26,7 @@
 #include "util/text.h"
 #include "verdict/checked.h"
 #include "verdict/ends.h"
+#include "verdict/grade_words.h"
 #include "verdict/names.h"
 
 const struct triage_kind_row triage_kinds[TRIAGE_KINDS] = {
@@ -34,6 +35,7 @@ const struct triage_kind_row triage_kinds[TRIAGE_KINDS] = {
     [TRIAGE_HANG] = {"hang", "hang", true},
     [TRIAGE_CHECK] = {"check", "the test failed", true},
     [TRIAGE_FAULT_RULE] = {"fault_rule", "a rule broken under faults", true},
+    [TRIAGE_POSSIBLE] = {"possible", "a possible violation", false},
     [TRIAGE_RULE] = {"rule", "a rule broken, the test passed", false},
     [TRIAGE_BROKEN] = {"broken", "not judged", false},
     [TRIAGE_HEALTHY] = {"healthy", "healthy", false},
@@ -269,11 +271,11 @@ static void classes_tell(struct judged *j)
     _Static_assert(RAFT_CLASS_COUNT <= 64, "a bit for each class");
     const struct raft_model *m = j->conclusion->model;
     const struct raft_break *cause = j->conclusion->verdict.cause.rule_break;
-    if (j->out->kind != TRIAGE_VIOLATION && j->out->kind != TRIAGE_RULE)
+    if (!triage_is_of_raft(j->out->kind))
         return;
     j->out->raft_seen.causes = cause ? UINT64_C(1) << cause->class : 0;
     for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
-        if (!b->likely && !b->is_latent)
+        if (raft_break_grade(m, b) == GRADE_SEEN && !b->is_latent)
             j->out->raft_seen.others |= UINT64_C(1) << b->class;
     }
 }
@@ -354,6 +356,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     static const enum triage_kind kinds[] = {
         [CONCLUSION_VIOLATION] = TRIAGE_VIOLATION, [CONCLUSION_CRASH] = TRIAGE_CRASH, [CONCLUSION_HANG] = TRIAGE_HANG,
         [CONCLUSION_CHECK] = TRIAGE_CHECK,         [CONCLUSION_RULE] = TRIAGE_RULE,   [CONCLUSION_HEALTHY] = TRIAGE_HEALTHY,
+        [CONCLUSION_POSSIBLE] = TRIAGE_POSSIBLE,
     };
     struct triage_result *out = j->out;
     const struct conclusion *c = j->conclusion;
@@ -365,7 +368,9 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     out->is_familiar = c->is_familiar;
     out->has_others = c->verdict.others;
     record_tell(j);
-    if (c->verdict.outcome == RUN_UNCHECKED) {
+    if (c->kind == CONCLUSION_POSSIBLE) {
+        text_copy(verdict_gap(&c->verdict, GAP_POSSIBLE), out->note, sizeof out->note);
+    } else if (c->verdict.outcome == RUN_UNCHECKED) {
         broken(out, verdict_unchecked(&c->verdict));
         text_copy("not judged", out->word, sizeof out->word);
         return;
@@ -436,6 +441,11 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
         out->needs_probes = first->needs_probes;
         summary.word = first->word;
         violation_summarize(&summary, test->violation);
+    }
+    if (test->violation && verdict_doubts(test->violation)) {
+        out->kind = TRIAGE_POSSIBLE;
+        summary.word = triage_kinds[TRIAGE_POSSIBLE].id;
+        grade_violation_text(&j->conclusion->verdict, test->violation->finding, out->note, sizeof out->note);
     }
     if (test->item) {
         j->item = test->item;
@@ -508,7 +518,7 @@ static bool break_tell(struct judged *j, const struct triage_result *first, cons
     struct failed_test test = {0};
     struct summary summary = {.word = "rule"};
     v.cause.rule_break = b;
-    if (b->likely || b->is_latent || !fingerprint_raft(&v, &test.fingerprint))
+    if (raft_break_grade(v.model, b) != GRADE_SEEN || b->is_latent || !fingerprint_raft(&v, &test.fingerprint))
         return false;
     other_tell(j, first, &test);
     break_summarize(&summary, &v, b);

@@ -2,7 +2,7 @@
  *
  * GitLab takes of a case its name, classname and time, and the content of failure, not its message; cases of one name
  * are counted once. Jenkins takes all of it. Whatever is no new failure must not turn a job red: known groups and runs
- * that could not be judged are skipped cases, broken rules pass. */
+ * that could not be judged are skipped cases, broken rules pass. A possible violation is an error, and no failure. */
 #include "triage/junit.h"
 
 #include <stdlib.h>
@@ -117,16 +117,23 @@ static void open_case(enum triage_kind kind, const char *first, const char *seco
     junit_case_begin(class, name, JUNIT_UNTIMED, out);
 }
 
+static bool is_skipped(const struct triage *t, const struct triage_group *g)
+{
+    return g->known && (triage_is_failure(t, g) || triage_group_kind(g) == TRIAGE_POSSIBLE);
+}
+
 static void put_group(const struct triage *t, const struct triage_group *g, FILE *out)
 {
     const struct triage_result *r = &g->least->result;
     const bool failed = triage_is_failure(t, g);
     char *text = group_text(t, g);
     open_case(r->kind, r->title, r->fingerprint, out);
-    if (failed && g->known)
+    if (is_skipped(t, g))
         junit_known(r, out);
     if (failed && !g->known)
         junit_failure(g->least, text, out);
+    else if (triage_is_undecided(g))
+        junit_element("error", triage_kinds[r->kind].id, r->note, text, out);
     else
         junit_element("system-out", NULL, NULL, text, out);
     fputs(JUNIT_CASE_END, out);
@@ -153,11 +160,14 @@ void triage_junit(const struct triage *t, FILE *out)
 {
     bool nothing = triage_exit(t) == DRD_EXIT_CANNOT;
     size_t healthy = t->count[TRIAGE_HEALTHY], broken = t->count[TRIAGE_BROKEN], known = 0, fresh = triage_new(t);
-    for (size_t i = 0; i < t->groups; i++)
-        known += triage_is_failure(t, &t->group[i]) && t->group[i].known;
+    size_t undecided = 0;
+    for (size_t i = 0; i < t->groups; i++) {
+        known += is_skipped(t, &t->group[i]);
+        undecided += triage_is_undecided(&t->group[i]);
+    }
     size_t tests = t->groups + broken + (healthy > 0);
     char *totals = xasprintf("name=\"drd triage\" tests=\"%zu\" failures=\"%zu\" errors=\"%zu\"", tests, fresh,
-                             nothing ? broken : 0);
+                             undecided + (nothing ? broken : 0));
     fprintf(out, JUNIT_DECLARATION "<testsuites %s time=\"0\">\n<testsuite %s skipped=\"%zu\" time=\"0\">\n", totals,
             totals, known + (nothing ? 0 : broken));
     free(totals);

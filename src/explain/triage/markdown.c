@@ -95,6 +95,8 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
     const char *rest = r->also;
     while (triage_also(&rest, text, sizeof text))
         item("Also failed", text, false, out);
+    if (r->kind == TRIAGE_POSSIBLE)
+        item("Note", r->note, false, out);
     item("Cause", r->shown.cause, false, out);
     item("Rule", r->reference, false, out);
     item("Source", r->location, true, out);

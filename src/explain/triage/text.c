@@ -111,7 +111,7 @@ static void print_what(const struct triage_group *g, FILE *out)
     print_row("RUN", r->shown.story, out);
     print_tests(g, out);
     print_also(r, out);
-    if (r->is_other)
+    if (r->is_other || r->kind == TRIAGE_POSSIBLE)
         print_row("NOTE", r->note, out);
     if (*r->shown.cause) {
         print_label("CAUSE", out);
@@ -128,7 +128,7 @@ static void print_group(const struct triage *t, const struct triage_group *g, co
 {
     static const struct {
         const char *state, *label;
-    } label[] = {{"new", "NEW  "}, {"worse", "WORSE"}, {"known", "KNOWN"}, {"rule", "RULE "}};
+    } label[] = {{"new", "NEW  "}, {"worse", "WORSE"}, {"known", "KNOWN"}, {"possible", "POSSIBLE"}, {"rule", "RULE "}};
     char share[64], line[2 * PATH_MAX];
     const char *state = triage_state(t, g);
     triage_share(t, g, share, sizeof share);
@@ -189,7 +189,8 @@ static void print_accepting(const struct triage *t, FILE *out)
 {
     size_t count = 0;
     for (const struct triage_group *g = t->group; t->baseline && g < t->group + t->groups; g++) {
-        if (!triage_is_failure(t, g) || g->known || g->rate.is_worse)
+        const bool is_new = triage_is_failure(t, g) && !g->known && !g->rate.is_worse;
+        if (!is_new && !triage_is_undecided(g))
             continue;
         if (!count++) {
             fputs("To accept a new failure, add its line to ", out);
@@ -232,7 +233,7 @@ static void print_sum(const struct triage *t, const struct verdict_style *style,
         failures += triage_is_failure(t, &t->group[i]);
         worse += t->group[i].rate.is_worse;
     }
-    fprintf(out, "%s%zu run%s, %zu failure%s, %zu new%s", fresh ? style->bad : style->good, t->runs, t->runs == 1 ? "" : "s",
+    fprintf(out, "%s%zu run%s, %zu failure%s, %zu new%s", triage_exit(t) ? style->bad : style->good, t->runs, t->runs == 1 ? "" : "s",
             failures, failures == 1 ? "" : "s", fresh - worse, style->plain);
     if (worse)
         fprintf(out, ", %s%zu worse%s", style->bad, worse, style->plain);

@@ -22,6 +22,7 @@ enum triage_kind {
     TRIAGE_HANG,      /* a stall explains the failure, or the simulation could not go on */
     TRIAGE_CHECK,     /* the test failed, and Raft looks well */
     TRIAGE_FAULT_RULE, /* under faults inside a process, a node did what Raft forbids */
+    TRIAGE_POSSIBLE,  /* unchecked: nothing failed, and a violation is possible */
     TRIAGE_RULE,      /* the test passed, and a node did what Raft forbids */
     TRIAGE_BROKEN,    /* unchecked: the run is damaged or incomplete, or lacks the evidence for a pass */
     TRIAGE_HEALTHY,
@@ -35,9 +36,20 @@ struct triage_kind_row {
 };
 extern const struct triage_kind_row triage_kinds[TRIAGE_KINDS];
 
-/* An unchecked run has the kind TRIAGE_BROKEN, with the reason as its note. */
+/* An unchecked run has the kind TRIAGE_BROKEN or TRIAGE_POSSIBLE, with the reason as its note. */
 enum run_outcome run_outcome_of(enum triage_kind kind);
 size_t run_outcome_count(const size_t count[TRIAGE_KINDS], enum run_outcome outcome);
+
+static inline bool triage_has_violation(enum triage_kind kind) /* seen or possible */
+{
+    return kind == TRIAGE_VIOLATION || kind == TRIAGE_POSSIBLE;
+}
+
+/* Whether the finding is a violation or a harmless rule. The test may have passed. */
+static inline bool triage_is_of_raft(enum triage_kind kind)
+{
+    return triage_has_violation(kind) || kind == TRIAGE_RULE;
+}
 
 #define TRIAGE_FINGERPRINT 40
 #define TRIAGE_ALIASES 320
@@ -294,9 +306,11 @@ bool triage_is_failure(const struct triage *t, const struct triage_group *g);
 /* What re-executions said of the cause, from the first run that keeps it; "": none does. */
 const char *triage_group_proof(const struct triage_group *g);
 enum triage_kind triage_group_kind(const struct triage_group *g);
-/* 0 nothing new, 1 new failures, 125 no run could be judged, or one has an error. */
 /* Whether the run is unchecked in a way that forbids status 0. Runners accept a skipped test, and so does DRD. */
 bool triage_is_unacceptable(const struct triage_result *r);
+/* Whether the group is a possible violation that is not known. */
+bool triage_is_undecided(const struct triage_group *g);
+/* 0: nothing is new. 1: a failure is new. 125: a run is unchecked, or a possible violation is not known. */
 int triage_exit(const struct triage *t);
 /* The line to copy that shows it again. */
 void triage_reproduce(const struct triage_run *r, char *out, size_t size);
@@ -308,7 +322,7 @@ void triage_history_put(const struct triage *t, const struct triage_group *g, tr
 const char *triage_also(const char **rest, char *line, size_t size);
 /* "3 of 40 runs" */
 void triage_share(const struct triage *t, const struct triage_group *g, char *out, size_t size);
-/* "new", "worse", "known", "rule" */
+/* "new", "worse", "known", "possible", "rule" */
 const char *triage_state(const struct triage *t, const struct triage_group *g);
 
 /* What people and programs read of it. All of them only write to `out`. */

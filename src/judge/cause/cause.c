@@ -183,12 +183,17 @@ static bool is_earlier(const struct raft_break *a, const struct raft_break *b)
     return a->at.order != b->at.order ? a->at.order < b->at.order : at_restart(a) && !at_restart(b);
 }
 
+static bool is_seen(const struct raft_model *m, const struct raft_break *b)
+{
+    return raft_break_grade(m, b) == GRADE_SEEN;
+}
+
 const struct raft_break *cause_rule(const struct raft_model *m, bool harmful)
 {
     const struct raft_break *first = NULL;
     for (size_t i = 0; i < m->breaks; i++) {
         const struct raft_break *b = &m->rule_break[i];
-        bool counts = !b->likely && !b->is_latent && (!harmful || b->spoils != RAFT_SPOILS_NOTHING);
+        bool counts = is_seen(m, b) && !b->is_latent && (!harmful || b->spoils != RAFT_SPOILS_NOTHING);
         if (counts && (!first || is_earlier(b, first)))
             first = b;
     }
@@ -206,7 +211,7 @@ static const struct raft_break *first_latent(const struct raft_model *m)
 {
     const struct raft_break *first = NULL;
     for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
-        if (b->is_latent && !b->likely && (!first || latent_rank(b) < latent_rank(first)))
+        if (b->is_latent && is_seen(m, b) && (!first || latent_rank(b) < latent_rank(first)))
             first = b;
     }
     return first;
@@ -309,11 +314,10 @@ static void judge(struct cause *c, const struct raft_model *m, const struct raft
 
     if (cause_is_only_possible(c, f))
         sentence_say(&why, "this broken rule came before the violation, but no link between them was observed");
-    else if (b->likely)
+    else if (!is_seen(m, b))
         why = b->settle;
-    else if (f && !f->seen)
-        sentence_say(
-            &why, "one side of the violation is inferred, not seen; instrumenting the commit index would confirm it");
+    else if (f && raft_finding_grade(m, f) != GRADE_SEEN)
+        sentence_say(&why, "the violation is only possible");
     if (!sentence_is_empty(&why))
         doubt_add(c, &why);
 }
@@ -328,7 +332,7 @@ static const struct raft_break *first_of_application(const struct raft_model *m)
 {
     const struct raft_break *first = NULL;
     for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
-        if (!b->likely && !*b->library && (!first || is_earlier(b, first)))
+        if (is_seen(m, b) && !*b->library && (!first || is_earlier(b, first)))
             first = b;
     }
     return first;

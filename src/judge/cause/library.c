@@ -56,21 +56,24 @@ void library_breaks_mark(struct raft_model *m, const struct conclusion_run *run)
         file_apply(f, m, run);
 }
 
-static bool is_of_service(const struct raft_break *b)
+static bool is_of_service(const struct raft_model *m, const struct raft_break *b)
 {
-    return b && !b->likely && !*b->library;
+    return raft_break_grade(m, b) == GRADE_SEEN && !*b->library;
 }
 
 /* The authors of a service cannot repair its library. A test with faults inside its process may be the library's own.
  */
 bool verdict_rule_fails(const struct verdict *v)
 {
+    const struct raft_break *first = v->cause.rule_break;
+    if (!first || raft_break_grade(v->model, first) != GRADE_SEEN)
+        return false;
     if (!v->is_service)
         return v->has_inside_faults;
 
     /* Only --linearizable asks for reads that are up to date, and the workload checks that promise itself. */
     bool has_promised_rule = false;
     for (const struct raft_break *b = v->model->rule_break; b < v->model->rule_break + v->model->breaks; b++)
-        has_promised_rule |= is_of_service(b) && b->class != RAFT_T21;
-    return has_promised_rule && is_of_service(v->cause.rule_break);
+        has_promised_rule |= is_of_service(v->model, b) && b->class != RAFT_T21;
+    return has_promised_rule && is_of_service(v->model, first);
 }

@@ -28,6 +28,7 @@ struct raft_model *explain_model_read(const struct raft_reading *reading, struct
     if (reading->unread)
         unread_pardon(m, reading->unread);
     cause_drop_harmless(m);
+    raft_unfounded_drop(m);
     return m;
 }
 
@@ -81,12 +82,13 @@ static void gap_peers(struct verdict *v, size_t cluster)
 /* Without a finding, no claim depends on the program being a Raft. */
 static void gap_likeness(struct verdict *v)
 {
-    const struct raft_cluster *c = v->finding ? &v->model->cluster[v->finding->cluster] : NULL;
-    if (!c || c->basis.likeness != LIKENESS_UNCONFIRMED)
+    const struct raft_finding *f = raft_finding_first(v->model);
+    if (!f || !(raft_finding_doubts(v->model, f) & DOUBT_RAFT))
         return;
+    const struct raft_cluster *c = &v->model->cluster[f->cluster];
     const bool is_probed = c->protocol && text_is(c->protocol, PROBED_PROTOCOL);
     const bool is_watched = !is_probed && v->model->node[c->first_node].is_sampled;
-    verdict_cluster_gap_add(v, v->finding->cluster, GAP_UNCONFIRMED,
+    verdict_cluster_gap_add(v, f->cluster, GAP_UNCONFIRMED,
                             "a violation is possible, but only names suggest that this program is a Raft. If it is "
                             "one, keep the guess as drd.probes, and %s",
                             is_watched ? "make a new run" : "delete its line `guessed`");
@@ -103,24 +105,10 @@ static void gap_node(struct verdict *v, const struct raft_node *n, bool is_live)
                                 (unsigned long)n->commit, (unsigned long)n->last);
 }
 
-/* Two processes of one name that spoke Raft at the same time: not two lives of a node. NULL: there are none. */
-static const char *name_shared(const struct raft_model *m)
-{
-    for (size_t i = 0; i < m->processes; i++) {
-        const struct raft_process *a = &m->process[i];
-        for (size_t j = 0; a->node >= 0 && j < m->processes; j++) {
-            const struct raft_process *b = &m->process[j];
-            if (b->node == a->node && b->incarnation > a->incarnation && b->start && b->start < a->end)
-                return m->node[a->node].name;
-        }
-    }
-    return NULL;
-}
-
 static void gap_late(struct verdict *v)
 {
-    const char *shared = v->model->late ? name_shared(v->model) : NULL;
-    if (shared)
+    const char *shared = v->model->shared_name;
+    if (*shared)
         verdict_gap_add(v, GAP_LATE_EVENTS,
                         "two running nodes were both named %s, so only the later one was checked: give them different "
                         "names with DRD_NODE, or record them separately",
@@ -182,12 +170,6 @@ static void gap_comparison(struct verdict *v)
         verdict_gap_add(v, GAP_NOTHING_COMPARED, "no index was seen to be committed on two nodes: there was nothing to compare");
 }
 
-static enum verdict_status finding_status(const struct verdict *v)
-{
-    const bool is_doubtful = raft_basis_doubt(v->model, v->finding->cluster) || (v->model->late && name_shared(v->model));
-    return is_doubtful ? VERDICT_UNKNOWN : VERDICT_VIOLATED;
-}
-
 /* What one node shows by itself: the others have no part in it. */
 static bool is_local(const struct raft_finding *f)
 {
@@ -232,7 +214,8 @@ static void cause_bound(struct verdict *v)
 void verdict_init(struct verdict *v, const struct raft_model *m, const struct store_process *process, size_t processes,
                   const char *state)
 {
-    *v = (struct verdict){.model = m, .process = process, .processes = processes, .finding = raft_finding_first(m)};
+    *v = (struct verdict){.model = m, .process = process, .processes = processes};
+    const struct raft_finding *first = raft_finding_first(m);
     const bool is_live = !strcmp(state, VERDICT_LIVE);
     gap_run(v, state);
     gap_shared(v);
@@ -248,8 +231,12 @@ void verdict_init(struct verdict *v, const struct raft_model *m, const struct st
     }
     if (*m->bounds)
         verdict_gap_add(v, GAP_BOUNDS, "DRD reached its limit of %s, and ignores any others", m->bounds);
-    if (v->finding)
-        v->status = finding_status(v);
+    if (first && raft_finding_grade(m, first) == GRADE_SEEN) {
+        v->finding = first;
+        v->status = VERDICT_VIOLATED;
+    } else if (first) {
+        v->status = VERDICT_UNKNOWN;
+    }
     cause_find(&v->cause, m, v->finding, NULL);
     cause_bound(v);
 }
@@ -275,23 +262,15 @@ bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e)
     return good;
 }
 
-bool verdict_of_cluster(struct verdict *out, const struct verdict *v, size_t cluster, struct store *s)
+enum raft_grade verdict_of_finding(struct verdict *out, const struct verdict *v, const struct raft_finding *f,
+                                   struct store *s)
 {
-    const struct raft_model *m = v->model;
-    const struct raft_finding *first = NULL;
-    for (const struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
-        const bool is_before = !first || (f->seen != first->seen ? f->seen : f->property < first->property);
-        if (f->cluster == cluster && is_before)
-            first = f;
-    }
-    if (!first)
-        return false;
-
-    *out = (struct verdict){.model = m, .process = v->process, .processes = v->processes, .finding = first};
-    out->status = finding_status(out);
-    cause_find(&out->cause, m, first, NULL);
+    const enum raft_grade grade = raft_finding_grade(v->model, f);
+    *out = (struct verdict){.model = v->model, .process = v->process, .processes = v->processes, .finding = f};
+    out->status = grade == GRADE_SEEN ? VERDICT_VIOLATED : VERDICT_UNKNOWN;
+    cause_find(&out->cause, v->model, f, NULL);
     verdict_order(out, s, NULL); /* The run has been read once, so it is not damaged. */
-    return out->status == VERDICT_VIOLATED;
+    return grade;
 }
 
 static bool java_source(struct verdict *v, struct store *s, const struct raft_witness *at)

@@ -8,7 +8,8 @@
 struct raft_model *explain_model_read(const struct raft_reading *reading, struct history_counts *counts,
                                       struct drd_error *e);
 
-/* Judge a finished model. `state` is the run's ("complete", ...), "" if it is not known. */
+/* Judge a finished model. `state` is the run's ("complete", ...), "" if it is not known. Only a violation that was seen
+ * becomes the finding: see conclude/possible.h. */
 void verdict_init(struct verdict *v, const struct raft_model *m, const struct store_process *process, size_t processes,
                   const char *state);
 
@@ -16,9 +17,10 @@ void verdict_init(struct verdict *v, const struct raft_model *m, const struct st
  * damaged run. */
 bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e);
 
-/* Makes `out` the verdict on another cluster of the run of `v`, with only its status, finding and cause. It owns
- * nothing. False: that cluster has no certain violation. */
-bool verdict_of_cluster(struct verdict *out, const struct verdict *v, size_t cluster, struct store *s);
+/* Makes `out` the verdict on another finding of the run of `v`, with only its status, finding and cause. It owns
+ * nothing. Returns the grade of the finding. */
+enum raft_grade verdict_of_finding(struct verdict *out, const struct verdict *v, const struct raft_finding *f,
+                                   struct store *s);
 
 /* Finds the stack of the cause in a replay. `w` may be NULL. False: damaged run. */
 bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct drd_error *e);

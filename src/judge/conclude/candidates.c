@@ -171,7 +171,7 @@ bool violation_claim(const struct verdict *v, struct claim *out)
 /* A violation that the cluster survived is not what an operator came for. In a test, it stays the title. */
 bool outage_claim(const struct verdict *v, struct claim *out)
 {
-    const bool has_survived = v->finding && v->worked_until;
+    const bool has_survived = v->finding && v->status == VERDICT_VIOLATED && v->worked_until;
     return has_survived && stall_claim(v, out) && v->stalls->has_no_test;
 }
 
@@ -188,8 +188,7 @@ bool rule_claim(const struct verdict *v, struct claim *out)
     const bool has_failed = verdict_has_failed(v) || hangs_event(v->hangs);
     if (has_failed && v->cause.rule_break->is_lasting && !v->is_after_failure)
         return true;
-    const bool is_reported = v->cause.certainty != CERTAINTY_LIKELY || verdict_is_guessed(v) || v->record.is_watched;
-    return !has_failed && is_reported;
+    return !has_failed;
 }
 
 bool operation_claim(const struct verdict *v, struct claim *out)

@@ -61,15 +61,15 @@ static bool has_failed_check(const struct conclusion *c)
     return conclusion_is_red(c) && !c->verdict.has_inside_faults;
 }
 
+static bool has_possible_violation(const struct conclusion *c)
+{
+    return c->verdict.finding && raft_finding_grade(c->model, c->verdict.finding) == GRADE_POSSIBLE;
+}
+
+/* The rules need messages, which data directories lack. */
 static bool has_broken_rule(const struct conclusion *c)
 {
-    const struct raft_break *b = c->verdict.cause.rule_break;
-    if (!b || c->verdict.autopsy) /* The rules need messages, which data directories lack. */
-        return false;
-    if (c->verdict.model->cluster[b->cluster].basis.likeness == LIKENESS_UNCONFIRMED)
-        return false;
-    /* A guess or a hook seldom shows enough to be certain of a broken rule, and it is only a warning. */
-    return !b->likely || verdict_is_guessed(&c->verdict) || c->verdict.record.is_watched;
+    return c->verdict.cause.rule_break && !c->verdict.autopsy;
 }
 
 static void promise_name(struct conclusion *c, const struct conclusion_run *run)
@@ -100,6 +100,7 @@ static const struct failure_row {
     {CLAIM_CRASH, CONCLUSION_CRASH, has_crash, fingerprint_crash},
     {CLAIM_STALL, CONCLUSION_HANG, has_stall, fingerprint_stall},
     {CLAIM_CHECK, CONCLUSION_CHECK, has_failed_check, fingerprint_check},
+    {CLAIM_VIOLATION, CONCLUSION_POSSIBLE, has_possible_violation, fingerprint_violation},
     {CLAIM_RULE, CONCLUSION_RULE, has_broken_rule, fingerprint_violation},
     {CLAIM_NONE, CONCLUSION_HEALTHY, NULL, NULL},
 };

@@ -20,6 +20,7 @@
 #include "conclude/crash.h"
 #include "conclude/failed_tests.h"
 #include "conclude/pass.h"
+#include "conclude/possible.h"
 #include "conclude/probing.h"
 #include "conclude/states.h"
 #include "conclude/subject.h"
@@ -310,6 +311,7 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
     captured_lines_note(v, run->store);
     pass_end_note(c, run->store);
     conclusion_judge(c, run, wanted);
+    possible_conclude(c, run);
     return !(wanted & CONCLUSION_INPUTS) || inputs_add(&v->cause, run->store, run->process, run->processes, e);
 }
 
@@ -627,6 +629,8 @@ void verdict_fini(struct verdict *v)
     verdict_record_fini(v);
     for (size_t i = 0; i < v->others; i++)
         free(v->other[i].violation);
+    free(v->possible);
+    v->possible = NULL;
     free(v->other_violation);
     v->other_violation = NULL;
     free(v->other);

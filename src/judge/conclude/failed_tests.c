@@ -280,6 +280,28 @@ static void violation_add(struct conclusion *c, const struct verdict *v, const s
         c->verdict.other[c->verdict.others - 1].violation = xmemdup(v, sizeof *v);
 }
 
+/* False: the first violation of the cluster has another grade, or there is none. */
+static bool cluster_violation_make(struct verdict *out, const struct conclusion *c, const struct conclusion_run *run,
+                                   size_t cluster, enum raft_grade grade)
+{
+    const struct raft_finding *f = raft_cluster_finding(c->model, cluster);
+    if (!f || raft_finding_grade(c->model, f) != grade)
+        return false;
+    verdict_of_finding(out, &c->verdict, f, run->store);
+    return true;
+}
+
+/* A possible violation explains no test. It is listed, so that a known failure does not hide it. */
+static void possible_violations_add(struct conclusion *c, const struct conclusion_run *run)
+{
+    struct verdict *v = xmalloc(sizeof *v);
+    for (size_t i = 0; i < c->model->clusters; i++) {
+        if (cluster_violation_make(v, c, run, i, GRADE_POSSIBLE))
+            violation_add(c, v, NULL);
+    }
+    free(v);
+}
+
 /* Clusters that run at the same time may be the Raft groups of one test. Only one of them stands for a test then. */
 static bool may_share_test(const struct conclusion *c, size_t cluster)
 {
@@ -304,7 +326,7 @@ static void violations_add(struct conclusion *c, const struct conclusion_run *ru
 
     struct verdict *v = xmalloc(sizeof *v);
     for (size_t i = 0; i < c->model->clusters; i++) {
-        if (i == c->verdict.finding->cluster || !verdict_of_cluster(v, &c->verdict, i, run->store))
+        if (i == c->verdict.finding->cluster || !cluster_violation_make(v, c, run, i, GRADE_SEEN))
             continue;
         const struct failure_item *item = test_of_finding(c, run, v->finding, *explained);
         if (item && may_share_test(c, i) && !test_begin(run, item) && !text_starts(c->model->cluster[i].id, "Test"))
@@ -335,7 +357,7 @@ static void promise_separate(struct conclusion *c, const struct conclusion_run *
     }
     struct verdict *violation = xmalloc(sizeof *violation);
     for (size_t i = 0; i < c->model->clusters; i++) {
-        if (verdict_of_cluster(violation, v, i, run->store))
+        if (cluster_violation_make(violation, c, run, i, GRADE_SEEN))
             violation_add(c, violation, NULL);
     }
     free(violation);
@@ -500,23 +522,10 @@ static void followers_add(struct conclusion *c, const struct conclusion_run *run
         follower_add(c, run, c->failure.items ? c->failure.item : NULL);
 }
 
-void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run)
+/* `test` is the test that the conclusion explains, or NULL. */
+static void command_failures_add(struct conclusion *c, const struct conclusion_run *run,
+                                 const struct failure_item *test, uint64_t explained)
 {
-    if (store_fact(run->store, STORED_OTHERS, NULL, 0)) {
-        others_restore(&c->verdict, run->store);
-        return;
-    }
-
-    const bool do_tests_count = conclusion_is_red(c) && !c->verdict.has_inside_faults;
-    const struct failure_item *test = do_tests_count ? test_explained(c, run) : NULL;
-    uint64_t explained = item_bit(c, test);
-    violations_add(c, run, &explained);
-    promise_separate(c, run);
-    unreadable_add(c, run);
-    crashes_add(c, run);
-    if (!do_tests_count)
-        return;
-
     const bool is_named_by_cluster = c->kind == CONCLUSION_VIOLATION && is_step(c, c->item);
     if (c->item && (*c->item->test || is_named_by_cluster))
         c->item = test;
@@ -529,7 +538,28 @@ void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *ru
         steps_add(c, run);
     if (c->failure.items == FAILURE_ITEMS && c->failure.more)
         unlisted_add(&c->verdict);
-    failed_tests_separate(c);
+}
+
+void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run)
+{
+    if (store_fact(run->store, STORED_OTHERS, NULL, 0)) {
+        possible_violations_add(c, run); /* The stored names have no grade. */
+        others_restore(&c->verdict, run->store);
+        return;
+    }
+
+    const bool do_tests_count = conclusion_is_red(c) && !c->verdict.has_inside_faults;
+    const struct failure_item *test = do_tests_count ? test_explained(c, run) : NULL;
+    uint64_t explained = item_bit(c, test);
+    violations_add(c, run, &explained);
+    promise_separate(c, run);
+    unreadable_add(c, run);
+    crashes_add(c, run);
+    if (do_tests_count)
+        command_failures_add(c, run, test, explained);
+    possible_violations_add(c, run);
+    if (do_tests_count)
+        failed_tests_separate(c);
 }
 
 void failed_tests_add_cut_off(struct verdict *v)

@@ -46,14 +46,17 @@ void pass_conclude(struct conclusion *c, const struct conclusion_run *run, const
 {
     struct verdict *v = &c->verdict;
     pass_decide(c);
-    if (v->outcome == RUN_UNCHECKED || c->exit_status) /* Under faults inside its process, a test may fail in a pass. */
+    const bool may_be_known = v->outcome == RUN_FAILED || c->kind == CONCLUSION_POSSIBLE;
+    if (c->exit_status) /* Under faults inside its process, a test may fail in a pass. */
         return;
-    if (v->outcome == RUN_FAILED) { /* The failure may be known, and must not make the missing checks acceptable. */
+    if (may_be_known) { /* A known failure must not make the missing checks acceptable. */
         const struct completion_query printed = {"", SKIPS_PRINTED};
         if (!conclusion_is_red(c) && completion_read(c, run, &printed) == COMPLETION_CUT_OFF)
             failed_tests_add_cut_off(v);
         return;
     }
+    if (v->outcome == RUN_UNCHECKED)
+        return;
 
     v->record.completion = completion_read(c, run, q);
     if (completion_doubt(v->record.completion))

@@ -12,7 +12,7 @@ static const struct raft_finding *first_of(const struct raft_model *model, enum 
     const struct raft_finding *first = NULL;
     for (size_t i = 0; i < model->findings; i++) {
         const struct raft_finding *f = &model->finding[i];
-        if (f->property == property && (!first || f->seen > first->seen))
+        if (f->property == property && (!first || raft_finding_grade(model, f) < raft_finding_grade(model, first)))
             first = f;
     }
     return first;

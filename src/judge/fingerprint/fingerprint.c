@@ -499,7 +499,7 @@ void fingerprint_of_output(const struct fingerprint_output *o, struct verdict_fi
     free(c);
 }
 
-static void name_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s)
+static void name_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s, rule_fn rule)
 {
     struct parts p = {0};
     const struct progress_cluster *cluster = &c->progress.cluster[s->period.cluster];
@@ -508,7 +508,7 @@ static void name_stall(struct conclusion *c, const struct conclusion_run *run, c
     const struct store_process *process = store_process_find(run->process, run->processes, c->model->node[node].process);
     const char *class = s->class ? raft_classes[s->class].id : "L00";
     snprintf(p.how, sizeof p.how, "%s", s->class ? reason_shape_ids[s->shape] : stall_kind_id(s));
-    rule_append(cause_rule(c->model, false), p.how, sizeof p.how);
+    rule_append(rule(c->model, false), p.how, sizeof p.how);
     fingerprint_program(process && process->exe ? process->exe : "", p.who, 40);
     parts_write(&p, class, class, &c->verdict.fingerprint);
 }
@@ -539,7 +539,7 @@ static void running_loop_alias_add(struct conclusion *c, const struct conclusion
     former.incidents = &seen;
     struct stalls *stalls = seen.count < all->count ? stalls_find(&former, run, false) : NULL;
     if (stalls_failure(stalls)) {
-        name_stall(&former, run, stalls_failure(stalls));
+        name_stall(&former, run, stalls_failure(stalls), cause_rule);
         fingerprint_alias_add(c, &former.verdict.fingerprint);
     }
     stalls_free(stalls);
@@ -556,7 +556,11 @@ void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run)
     fingerprint_alias_add(c, &c->verdict.fingerprint);
     if (!*c->world_end) {
         running_loop_alias_add(c, run);
-        name_stall(c, run, stalls_failure(c->verdict.stalls));
+        if (fingerprint_ungraded_rule(c->model, false) != cause_rule(c->model, false)) {
+            name_stall(c, run, stalls_failure(c->verdict.stalls), fingerprint_ungraded_rule);
+            fingerprint_alias_add(c, &c->verdict.fingerprint);
+        }
+        name_stall(c, run, stalls_failure(c->verdict.stalls), cause_rule);
         return;
     }
     char message[sizeof c->world_end];
@@ -664,6 +668,12 @@ void fingerprint_libc_assertion(struct conclusion *c, const struct conclusion_ru
 void fingerprint_check(struct conclusion *c, const struct conclusion_run *run)
 {
     name_failure(name_check, c, run, cause_rule);
+    if (fingerprint_ungraded_rule(c->model, true) == cause_rule(c->model, true))
+        return;
+
+    struct conclusion former = *c;
+    name_failure(name_check, &former, run, fingerprint_ungraded_rule);
+    fingerprint_alias_add(c, &former.verdict.fingerprint);
 }
 
 /* Earlier releases did not see what a store accepts and returns, nor a stall in which no time passes. */

@@ -65,6 +65,8 @@ struct raft_break;
 bool fingerprint_raft_by(const struct verdict *v, const struct raft_break *b, struct verdict_fingerprint *out);
 /* As cause_rule, without the later rules. */
 const struct raft_break *fingerprint_old_rule(const struct raft_model *m, bool harmful);
+/* The first broken rule of any grade. Earlier releases were certain of some rules that are only possible. */
+const struct raft_break *fingerprint_ungraded_rule(const struct raft_model *m, bool harmful);
 /* The verdict's value without the later rules. False if that is the same value, or named a wrong cause. */
 bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint *out);
 /* Whether there are findings, and all are of kinds that were added later. The run was then named by its failed check.

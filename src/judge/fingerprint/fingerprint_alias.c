@@ -46,11 +46,28 @@ const struct raft_break *fingerprint_old_rule(const struct raft_model *m, bool h
     first = NULL;
     for (size_t i = 0; i < m->breaks; i++) {
         const struct raft_break *b = &m->rule_break[i];
-        bool counts = !b->likely && !is_later(b) && (!harmful || b->spoils != RAFT_SPOILS_NOTHING);
+        const bool is_seen = raft_break_grade(m, b) == GRADE_SEEN;
+        bool counts = is_seen && !is_later(b) && (!harmful || b->spoils != RAFT_SPOILS_NOTHING);
         if (counts && (!first || b->at.order < first->at.order))
             first = b;
     }
     return first;
+}
+
+static const struct raft_break *first_of(const struct raft_break *all, size_t count, bool harmful)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (!all[i].is_latent && (!harmful || all[i].spoils != RAFT_SPOILS_NOTHING))
+            return &all[i];
+    }
+    return NULL;
+}
+
+const struct raft_break *fingerprint_ungraded_rule(const struct raft_model *m, bool harmful)
+{
+    const struct raft_break *founded = first_of(m->rule_break, m->breaks, harmful);
+    const struct raft_break *unfounded = first_of(m->unfounded, m->unfoundeds, harmful);
+    return !founded || (unfounded && unfounded->at.order < founded->at.order) ? unfounded : founded;
 }
 
 /* The first break that the violation depends on. Latent ones were added last. */

@@ -26,10 +26,4 @@ struct raft_basis {
     enum raft_likeness likeness;
 };
 
-struct raft_model;
-
-/* The condition under which the findings in a cluster of a finished model hold, such as "all these nodes are one
- * cluster". NULL: they are certain. */
-const char *raft_basis_doubt(const struct raft_model *m, size_t cluster);
-
 #endif

@@ -632,6 +632,7 @@ void raft_model_finish(struct raft_model *m)
             term_finish(m, i, &m->cluster[i].term[t]);
     }
     raft_identity_finish(m);
+    raft_names_check(m);
     guessed_roles_check(m);
     rules_finish(m);
     short_names_fini(&m->short_names);

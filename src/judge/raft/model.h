@@ -243,6 +243,8 @@ struct raft_model {
     uint64_t found[16];        /* by property: all, kept in `finding` or not */
     struct raft_break *rule_break; /* in the order of their events */
     size_t breaks, breaks_capacity;
+    struct raft_break *unfounded; /* what raft_unfounded_drop has removed, for the aliases of fingerprints */
+    size_t unfoundeds;
     void **rule_state;         /* of the families of rules */
     struct raft_incident *incident; /* in the order of their events */
     size_t incidents;
@@ -251,6 +253,7 @@ struct raft_model {
     uint64_t compared;         /* those of them that another node had committed before */
     uint64_t messages;         /* facts that are messages */
     uint64_t late;             /* facts of an incarnation that came after facts of the next one: not used */
+    char shared_name[RAFT_NODE_NAME]; /* of a finished model: two running nodes had this name; may be "" */
     char bounds[200];          /* that the run exceeded: "512 broken rules, 256 open reads" */
     bool unjudged;             /* set after its creation: the state alone is wanted, no rule is looked at */
     bool has_wrong_roles;      /* The messages contradict the guessed field for the role. */

@@ -72,7 +72,7 @@ static struct raft_finding *finding_make(struct raft_model *m, enum raft_propert
     }
     f = ARRAY_ADD(m->finding, m->findings);
     *f = (struct raft_finding){.property = property, .cluster = change->cluster, .index = index, .term = term,
-                               .order = change->witness.order, .seen = true};
+                               .order = change->witness.order};
     return f;
 }
 
@@ -102,33 +102,29 @@ static struct raft_side *finding_side(struct raft_finding *f, const struct raft_
     return side;
 }
 
-/* A side is seen if one of its witnesses is; a finding, if all its sides are. */
-static void finding_judge(struct raft_finding *f)
+/* A side keeps one event for each process. That is the first, unless a later one is better evidence. */
+static bool is_better_witness(const struct raft_witness *w, const struct raft_witness *old)
 {
-    f->seen = true;
-    for (size_t i = 0; i < f->sides; i++) {
-        bool seen = false;
-        for (size_t w = 0; w < f->side[i].witnesses; w++)
-            seen |= raft_witness_seen(&f->side[i].witness[w]);
-        f->seen &= seen;
-    }
+    if (raft_witness_seen(w) != raft_witness_seen(old))
+        return raft_witness_seen(w);
+    return w->how == RAFT_HOW_APPLIED && old->how != RAFT_HOW_APPLIED;
 }
 
-/* One event a node: the first, unless a later one says that the entry was not only committed but applied. */
-static void side_add(struct raft_finding *f, struct raft_side *side, const struct raft_witness *w)
+static void side_add(struct raft_side *side, const struct raft_witness *w)
 {
     if (!side || w->how == RAFT_HOW_NONE)
         return;
     for (size_t i = 0; i < side->witnesses; i++) {
         if (side->witness[i].process != w->process)
             continue;
-        if (w->how == RAFT_HOW_APPLIED && side->witness[i].how != RAFT_HOW_APPLIED)
+        if (is_better_witness(w, &side->witness[i]))
             side->witness[i] = *w;
         return;
     }
     if (side->witnesses < RAFT_SIDE_WITNESSES)
         side->witness[side->witnesses++] = *w;
-    finding_judge(f);
+    else if (raft_witness_seen(w)) /* The grade may depend on it. */
+        side->witness[RAFT_SIDE_WITNESSES - 1] = *w;
 }
 
 struct raft_cell raft_node_cell(struct raft_node *n, uint64_t index)
@@ -224,11 +220,11 @@ static void grid_restore(struct raft_model *m, struct raft_finding *f, const str
 static void side_add_holders(struct raft_model *m, struct raft_finding *f, const struct raft_variant *v)
 {
     struct raft_side *side = finding_side(f, v, 0, "");
-    side_add(f, side, &v->committed);
+    side_add(side, &v->committed);
     for (size_t i = 0; i < m->nodes; i++) {
         const struct raft_slot *slot = m->node[i].cluster == f->cluster ? raft_node_slot(&m->node[i], v->index) : NULL;
         if (slot && slot->variant == v)
-            side_add(f, side, &slot->committed);
+            side_add(side, &slot->committed);
     }
 }
 
@@ -244,7 +240,7 @@ static void check_state_machine_safety(struct raft_model *m, const struct raft_c
             return;
         side_add_holders(m, f, other);
         side_add_holders(m, f, v);
-        side_add(f, finding_side(f, v, 0, ""), &change->witness);
+        side_add(finding_side(f, v, 0, ""), &change->witness);
         grid_take(m, f);
         grid_refresh(m, f, &change->witness);
         grid_restore(m, f, other);
@@ -272,8 +268,8 @@ static void completeness_broken(struct raft_model *m, const struct raft_change *
     struct raft_finding *f = finding_make(m, RAFT_LEADER_COMPLETENESS, change, committed->index, led->led_term);
     if (!f)
         return;
-    side_add(f, finding_side(f, committed, 0, ""), &committed->committed);
-    side_add(f, finding_side(f, led, led->led_term, ""), &led->led);
+    side_add(finding_side(f, committed, 0, ""), &committed->committed);
+    side_add(finding_side(f, led, led->led_term, ""), &led->led);
     grid_take(m, f);
     grid_restore(m, f, committed);
 }
@@ -311,10 +307,10 @@ static void past_end_check(struct raft_model *m, const struct raft_change *chang
         return;
 
     f->is_past_end = true;
-    side_add(f, finding_side(f, v, 0, ""), &v->committed);
+    side_add(finding_side(f, v, 0, ""), &v->committed);
     struct raft_side *leader = finding_side(f, NULL, t->term, "");
     leader->index = t->log_end;
-    side_add(f, leader, &t->log_end_at);
+    side_add(leader, &t->log_end_at);
     grid_take(m, f);
     grid_restore(m, f, v);
 }
@@ -368,7 +364,7 @@ static void check_election_safety(struct raft_model *m, const struct raft_change
         const struct raft_leader *leader = &t->leader[i];
         /* the value tells the sides apart: one for each leader */
         if (leader_counts(leader, change))
-            side_add(f, finding_side(f, NULL, leader->id[0] ? 0 : leader->witness.node + 1u, leader->id), &leader->witness);
+            side_add(finding_side(f, NULL, leader->id[0] ? 0 : leader->witness.node + 1u, leader->id), &leader->witness);
     }
 }
 
@@ -384,8 +380,8 @@ static void check_log_matching_entry(struct raft_model *m, const struct raft_cha
         struct raft_finding *f = finding_make(m, RAFT_LOG_MATCHING, change, v->index, v->term);
         if (!f)
             return;
-        side_add(f, finding_side(f, other, 0, ""), &other->shown);
-        side_add(f, finding_side(f, v, 0, ""), &v->shown);
+        side_add(finding_side(f, other, 0, ""), &other->shown);
+        side_add(finding_side(f, v, 0, ""), &v->shown);
         grid_take(m, f);
     }
 }
@@ -400,8 +396,8 @@ static void check_log_matching_prefix(struct raft_model *m, const struct raft_ch
     struct raft_finding *f = finding_make(m, RAFT_LOG_MATCHING, change, v->index, v->term);
     if (!f)
         return;
-    side_add(f, finding_side(f, v, v->previous_term, ""), &v->linked);
-    side_add(f, finding_side(f, v, change->now, ""), &change->witness);
+    side_add(finding_side(f, v, v->previous_term, ""), &v->linked);
+    side_add(finding_side(f, v, change->now, ""), &change->witness);
     grid_take(m, f);
 }
 
@@ -429,8 +425,8 @@ static void check_leader_append_only(struct raft_model *m, const struct raft_cha
     struct raft_finding *f = finding_make(m, RAFT_LEADER_APPEND_ONLY, change, change->old->variant->index, n->leading);
     if (!f)
         return;
-    side_add(f, finding_side(f, change->old->variant, 0, ""), &change->old->witness);
-    side_add(f, finding_side(f, change->variant, 1, ""), &change->witness);
+    side_add(finding_side(f, change->old->variant, 0, ""), &change->old->witness);
+    side_add(finding_side(f, change->variant, 1, ""), &change->witness);
     grid_take(m, f);
 }
 
@@ -444,8 +440,8 @@ static void check_state_determinism(struct raft_model *m, const struct raft_chan
     struct raft_finding *f = finding_make(m, RAFT_STATE_DETERMINISM, change, v->index, 0);
     if (!f)
         return;
-    side_add(f, finding_side(f, v, v->state, ""), &v->applied);
-    side_add(f, finding_side(f, v, change->now, ""), &change->witness);
+    side_add(finding_side(f, v, v->state, ""), &v->applied);
+    side_add(finding_side(f, v, change->now, ""), &change->witness);
     grid_take(m, f);
 }
 
@@ -457,14 +453,14 @@ static void check_monotonic(struct raft_model *m, const struct raft_change *chan
     if (!f)
         return;
     struct raft_side *side = finding_side(f, NULL, change->before, "");
-    side_add(f, side, &change->witness);
+    side_add(side, &change->witness);
 }
 
 static void check_applied_in_order(struct raft_model *m, const struct raft_change *change)
 {
     struct raft_finding *f = finding_make(m, RAFT_APPLIED_IN_ORDER, change, change->now, 0);
     if (f)
-        side_add(f, finding_side(f, NULL, change->before, ""), &change->witness);
+        side_add(finding_side(f, NULL, change->before, ""), &change->witness);
 }
 
 /* That the log has it twice is no harm: the state machine is to tell by the client's number that it was done. */
@@ -475,8 +471,8 @@ static void check_twice(struct raft_model *m, const struct raft_change *change)
         return;
     /* the value tells the sides apart: which time it was */
     f->first = change->before;
-    side_add(f, finding_side(f, NULL, 1, ""), &change->other);
-    side_add(f, finding_side(f, NULL, 2, ""), &change->witness);
+    side_add(finding_side(f, NULL, 1, ""), &change->other);
+    side_add(finding_side(f, NULL, 2, ""), &change->witness);
 }
 
 /* One conflict is reported for each index, and one for all whose index is not known. */
@@ -488,8 +484,8 @@ static void check_conflict(struct raft_model *m, const struct raft_change *chang
         return;
     f->conflict = conflict;
     f->lost_write = conflict->kind == CONFLICT_LOST_WRITE;
-    side_add(f, finding_side(f, NULL, 0, ""), &conflict->first.at);
-    side_add(f, finding_side(f, NULL, 1, ""), &conflict->second.at);
+    side_add(finding_side(f, NULL, 0, ""), &conflict->first.at);
+    side_add(finding_side(f, NULL, 1, ""), &conflict->second.at);
 }
 
 void raft_databases_differ(struct raft_model *m, size_t cluster, const struct raft_side side[2], bool is_from_start)
@@ -547,23 +543,33 @@ void raft_properties_check(struct raft_model *m, const struct raft_change *chang
     }
 }
 
-/* Orders the findings: observed before inferred, then by severity, then by time. A leader that only lacks an entry
- * has done no harm yet. */
-static bool told_before(const struct raft_finding *a, const struct raft_finding *b)
+/* Orders the findings by grade, then by severity, then by time. A leader that only lacks an entry has done no harm
+ * yet. */
+static bool is_before(const struct raft_model *m, const struct raft_finding *a, const struct raft_finding *b)
 {
+    if (raft_finding_grade(m, a) != raft_finding_grade(m, b))
+        return raft_finding_grade(m, a) < raft_finding_grade(m, b);
     if (a->is_past_end != b->is_past_end)
         return b->is_past_end;
-    if (a->seen != b->seen)
-        return a->seen;
     return a->property != b->property ? a->property < b->property : a->order < b->order;
 }
 
 const struct raft_finding *raft_finding_first(const struct raft_model *m)
 {
     const struct raft_finding *first = NULL;
-    for (size_t i = 0; i < m->findings; i++) {
-        if (!first || told_before(&m->finding[i], first))
-            first = &m->finding[i];
+    for (const struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
+        if (!first || is_before(m, f, first))
+            first = f;
+    }
+    return first;
+}
+
+const struct raft_finding *raft_cluster_finding(const struct raft_model *m, size_t cluster)
+{
+    const struct raft_finding *first = NULL;
+    for (const struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
+        if (f->cluster == cluster && (!first || is_before(m, f, first)))
+            first = f;
     }
     return first;
 }

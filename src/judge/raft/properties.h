@@ -2,6 +2,7 @@
 #ifndef DRD_RAFT_PROPERTIES_H
 #define DRD_RAFT_PROPERTIES_H
 
+#include "raft/grade.h"
 #include "raft/model.h"
 
 /* In the order in which they are told: what hurts the user first. */
@@ -60,7 +61,6 @@ struct raft_finding {
     uint64_t index, term; /* where it applies; 0 otherwise */
     uint64_t first;       /* Exactly once: the index at which it took effect before; 0: not known */
     uint64_t order;       /* of the fact that completed it */
-    bool seen;            /* all of it is seen; false: at least one side is inferred */
     const struct client_conflict *conflict; /* Linearizable reads: the two operations, in the order of the sides */
     bool lost_write;      /* Linearizable reads: the first is an acknowledged write that the cluster no longer has */
     bool is_past_end;     /* Leader Completeness: the leader has no entry there; side[1].index is the end of its log */
@@ -108,8 +108,9 @@ void raft_properties_check(struct raft_model *m, const struct raft_change *chang
 void raft_databases_differ(struct raft_model *m, size_t cluster, const struct raft_side side[2], bool is_from_start);
 /* Later facts have shown that the cluster's databases do not differ after all. */
 void raft_databases_agree(struct raft_model *m, size_t cluster);
-/* The finding to tell first, NULL if there is none. */
+/* The finding to report first, of a finished model or of one of its clusters. NULL: there is none. */
 const struct raft_finding *raft_finding_first(const struct raft_model *m);
+const struct raft_finding *raft_cluster_finding(const struct raft_model *m, size_t cluster);
 void raft_findings_fini(struct raft_model *m);
 
 #endif

@@ -87,6 +87,7 @@ void rules_fini(struct raft_model *m)
     }
     free(m->rule_state);
     free(m->rule_break);
+    free(m->unfounded);
 }
 
 /* --- what a family keeps --- */

@@ -37,12 +37,9 @@ enum verdict_status checked_cluster_status(const struct verdict *v, size_t clust
 {
     if (v->autopsy)
         return v->status;
-    for (size_t i = 0; i < v->model->findings; i++) {
-        if (v->model->finding[i].cluster != cluster)
-            continue;
-        bool is_certain = v->status == VERDICT_VIOLATED && !raft_basis_doubt(v->model, cluster);
-        return is_certain ? VERDICT_VIOLATED : VERDICT_UNKNOWN;
-    }
+    const struct raft_finding *f = raft_cluster_finding(v->model, cluster);
+    if (f)
+        return raft_finding_grade(v->model, f) == GRADE_SEEN ? VERDICT_VIOLATED : VERDICT_UNKNOWN;
     const struct gaps *all = &v->record.gaps;
     for (const struct gap *gap = all->item; gap < all->item + all->count; gap++) {
         if (gap_effect(gap) >= EFFECT_OPENS && (gap->cluster == GAP_ANY_CLUSTER || gap->cluster == cluster))

@@ -47,13 +47,15 @@ struct conclusion_run {
     const struct raft_observer *observer; /* optional */
 };
 
-/* The kinds of failures as users know them, the worst first. Each claim that can be the failure has one. */
+/* The kinds of failures as users know them. Those before CONCLUSION_RULE always fail a run. Each claim that can be the
+ * failure has one. */
 enum conclusion_kind {
     CONCLUSION_VIOLATION, /* a property of Raft broke */
     CONCLUSION_CRASH,     /* a node died, and nobody recorded killed it */
     CONCLUSION_HANG,      /* a stall or a deadlock explains the failure, or the simulation could not go on */
     CONCLUSION_CHECK,     /* the command failed, and Raft looks well; or a promise is broken, whatever else was */
-    CONCLUSION_RULE,      /* the command passed, and a node did for certain what Raft forbids */
+    CONCLUSION_RULE,      /* the command passed, and a node did what Raft forbids, or may have */
+    CONCLUSION_POSSIBLE,  /* nothing failed, and a violation is possible: the run is unchecked */
     CONCLUSION_HEALTHY,
 };
 

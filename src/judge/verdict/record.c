@@ -49,7 +49,9 @@ static const struct gap *unchecking_gap(const struct verdict *v)
 {
     const struct gaps *all = &v->record.gaps;
     const struct gap *unplanned = gaps_find(all, GAP_WORKLOAD) ?: gaps_find(all, GAP_QUIT);
-    return unplanned ?: gaps_find_effect(all, EFFECT_UNCHECKS);
+    const struct gap *possible = v->claims.failure == CLAIM_VIOLATION ? gaps_find(all, GAP_POSSIBLE) : NULL;
+    const struct gap *first = unplanned ?: gaps_find_effect(all, EFFECT_UNCHECKS);
+    return first ?: possible;
 }
 
 const char *verdict_unchecked(const struct verdict *v)

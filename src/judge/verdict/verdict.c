@@ -11,11 +11,11 @@ bool verdict_member(const struct verdict *v, size_t node)
     return !any || v->model->node[node].speaks;
 }
 
-const char *verdict_doubt(const struct verdict *v)
+unsigned verdict_doubts(const struct verdict *v)
 {
-    if (!v->finding || v->status != VERDICT_UNKNOWN)
-        return NULL;
-    return raft_basis_doubt(v->model, v->finding->cluster) ?: "all these nodes are one cluster";
+    if (v->finding)
+        return raft_finding_doubts(v->model, v->finding);
+    return v->cause.rule_break ? raft_break_doubts(v->model, v->cause.rule_break) : 0;
 }
 
 enum claim_kind verdict_kind(const struct verdict *v)

@@ -82,7 +82,8 @@ struct verdict {
     const struct raft_model *model;           /* not owned */
     const struct store_process *process;      /* of the run; not owned */
     size_t processes;
-    const struct raft_finding *finding;       /* the one to tell first, or NULL */
+    const struct raft_finding *finding;       /* the one to tell first, or NULL. Beside a failure, it was seen. */
+    struct verdict *possible;                 /* owned: a possible violation beside a failure; may be NULL */
     struct moment moment;                     /* when the test failed */
     bool is_after_failure; /* The finding and its cause, or else the broken rule, came later: they did not fail the test. */
     bool is_violation_apart;         /* The command failed before the finding, or in a test with another cluster. */
@@ -170,7 +171,7 @@ void unread_pardon(struct raft_model *m, const struct protocol_unread *u);
 bool verdict_member(const struct verdict *v, size_t node);
 
 /* The claim that the sections are about. That is the failure, with two exceptions: an autopsy has
- * its report even without a problem, and a violation is shown even if it is uncertain or a promise is broken too. */
+ * its report even without a problem, and a violation is shown even if it is unfounded or a promise is broken too. */
 enum claim_kind verdict_kind(const struct verdict *v);
 /* The verdict whose violation may be the subject: `v`, or its `other_violation`. NULL: there is none. */
 const struct verdict *verdict_violation(const struct verdict *v);
@@ -179,8 +180,8 @@ bool verdict_is_about_finding(const struct verdict *v);
 bool verdict_is_about_rule(const struct verdict *v);
 /* Under faults inside a process, a broken rule is the failure whether or not the test failed. */
 bool verdict_is_rule_under_faults(const struct verdict *v);
-/* Why a violation is not certain, as a condition: "all these nodes are one cluster". NULL: it is certain. */
-const char *verdict_doubt(const struct verdict *v);
+/* The doubts of the finding, or else of the broken rule (raft/grade.h); 0 if it was seen, or there is neither. */
+unsigned verdict_doubts(const struct verdict *v);
 
 /* verdict_words.c and source.c: phrases that the judges and all formats share. */
 void verdict_headline(const struct verdict *v, const struct raft_finding *f, FILE *out);

@@ -5,6 +5,7 @@
 #include "raft/lookalike.h"
 #include "util/alloc.h"
 #include "verdict/data_words.h"
+#include "verdict/grade_words.h"
 #include "verdict/names.h"
 
 void verdict_entry(const struct raft_variant *entry, char *out, size_t size)
@@ -278,6 +279,7 @@ static void (*const headlines[RAFT_PROPERTY_COUNT])(const struct verdict *v, con
 
 void verdict_headline(const struct verdict *v, const struct raft_finding *f, FILE *out)
 {
+    fputs(grade_prefix(raft_finding_grade(v->model, f)), out);
     if (f->is_of_databases)
         data_headline_databases(v, f, out);
     else

@@ -79,7 +79,7 @@ static enum again_next batch_ended(void *context, size_t index, const struct exp
     struct work *w = context;
     const struct triage_result *result = &outcome->result;
     (void)index, (void)e;
-    const bool is_of_raft = outcome->done && (result->kind == TRIAGE_VIOLATION || result->kind == TRIAGE_RULE);
+    const bool is_of_raft = outcome->done && triage_is_of_raft(result->kind);
     const bool is_new = is_of_raft && novelty_check(w->catch, w->job->test, result, w->out);
     w->out->is_repeat_red = false;
     batch_read(&w->batch, path, is_new ? outcome->failed : 0);
@@ -131,12 +131,11 @@ static enum again_next alone_ended(void *context, size_t index, const struct exp
         return AGAIN_GO_ON;
     w->ended++;
     out->tally.runs++;
-    out->tally.passes += !triage_kinds[kind].failure;
-    if (!triage_kinds[kind].failure && kind != TRIAGE_RULE)
+    out->tally.passes += run_outcome_of(kind) == RUN_PASSED;
+    if (kind == TRIAGE_HEALTHY)
         return AGAIN_GO_ON;
 
-    const bool is_proposed =
-        p == &w->batch.at_moment ? kind == TRIAGE_VIOLATION || kind == TRIAGE_RULE : shows_proposed(p, outcome, path);
+    const bool is_proposed = p == &w->batch.at_moment ? triage_is_of_raft(kind) : shows_proposed(p, outcome, path);
     out->has_failure = novelty_read(w->catch, w->job->test, path, &outcome->result, out);
     if (is_proposed) {
         struct pause pause;

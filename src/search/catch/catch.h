@@ -152,8 +152,8 @@ struct catch_failure {
     double seconds;     /* that its test had been searched */
     enum catch_way way; /* of its run, when it was found */
     bool is_known, is_weighed, is_shrunk;
-    bool is_reduced; /* A batch has found that it needs each of its sleeps. */
-    bool is_warning;
+    bool is_reduced;               /* A batch has found that it needs each of its sleeps. */
+    bool is_warning;               /* It is a harmless rule, or a possible violation. */
     bool is_in_job;                /* A job works on it, so only that job may change its stage. */
     bool is_native;                /* Only runs without DRD showed it, so it has no run, and its result only a name. */
     bool needs_others;             /* It is native, and the order of its test's target names them. */
@@ -239,6 +239,7 @@ enum catch_reason {
     REASON_TEST_DATA_RACE,
     REASON_NO_PAUSE,
     REASON_SHORT_PAUSE,
+    REASON_POSSIBLE,
     REASON_RULE,
     REASON_UNWEIGHED,
     REASON_LONG_PAUSE,
@@ -267,6 +268,7 @@ bool catch_fails_natively(const struct catch *c, const struct catch_failure *f);
 bool catch_rate_is_high(uint64_t failed, uint64_t runs);
 /* It often fails natively too, but not always. Its run is enough to work with, so it gets no experiments. */
 bool catch_is_frequent(const struct catch *c, const struct catch_failure *f);
+bool catch_is_possible(const struct catch_failure *f); /* It is a possible violation, so its test is unchecked. */
 bool catch_is_finding(const struct catch *c, const struct catch_failure *f); /* It has a line in the table. */
 bool catch_counts(const struct catch *c, const struct catch_failure *f);     /* It sets the exit status. */
 bool catch_is_before(const struct catch *c, const struct catch_failure *a, const struct catch_failure *b);

@@ -290,7 +290,8 @@ static void junit_worse(const struct catch *c, const struct catch_failure *f, FI
 static void junit_skip(const struct catch *c, size_t test, FILE *out)
 {
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->is_known && !f->is_warning && is_of_test(c, f, test) && catch_outcome(c, test) == CATCH_KNOWN) {
+        if (f->is_known && f->stage != CATCH_DROPPED && is_of_test(c, f, test) &&
+            catch_outcome(c, test) == CATCH_KNOWN) {
             junit_known(&f->result, out);
             return;
         }

@@ -14,12 +14,12 @@ static bool is_same_failure(const struct catch *c, const struct catch_failure *f
 {
     const bool has_fingerprint =
         text_is(f->result.fingerprint, run->fingerprint) || (*f->found_as && text_is(f->found_as, run->fingerprint));
-    if (f->is_suspect || (f->is_warning && run->kind != TRIAGE_RULE))
+    if (f->is_suspect || (f->is_warning && run->kind < f->result.kind))
         return false;
     if (match_is_sure(seen->match))
         return f->test == test && match_is_sure(f->match);
     /* Many tests show the same bug of the Raft. */
-    if (catch_has_faults(c) || run->kind == TRIAGE_VIOLATION || run->kind == TRIAGE_RULE)
+    if (catch_has_faults(c) || triage_is_of_raft(run->kind))
         return has_fingerprint;
     if (f->test != test || f->match != seen->match)
         return false;
@@ -60,11 +60,12 @@ static const struct catch_failure *same_failure(const struct catch *c, size_t te
 bool novelty_check(const struct catch *c, size_t test, const struct triage_result *run, struct job_result *out)
 {
     const struct catch_failure *same = same_failure(c, test, run, out);
-    if (same && same->test != test && run->kind == TRIAGE_VIOLATION && !catch_has_faults(c)) {
+    const bool is_repeat = same && same->test != test && run->kind <= same->result.kind;
+    if (is_repeat && triage_has_violation(run->kind) && !catch_has_faults(c)) {
         out->repeats = 1 + (size_t)(same - c->failure);
-        out->is_repeat_red |= run->red && !same->is_known;
+        out->is_repeat_red |= run->red && !same->is_known && !same->is_warning;
     }
-    return !same && (triage_kinds[run->kind].failure || run->kind == TRIAGE_RULE);
+    return !same && (triage_kinds[run->kind].failure || triage_is_of_raft(run->kind));
 }
 
 bool novelty_read(const struct catch *c, size_t test, const char *path, const struct triage_result *run,

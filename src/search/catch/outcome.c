@@ -69,10 +69,12 @@ enum catch_outcome catch_outcome(const struct catch *c, size_t test)
 {
     const struct catch_test *t = &c->test[test];
     enum catch_outcome worst = outcome_without_failure(t);
-    if (t->repeats)
-        worst = c->failure[t->repeats - 1].is_known ? CATCH_KNOWN : CATCH_FAILED;
+    const struct catch_failure *repeated = t->repeats ? &c->failure[t->repeats - 1] : NULL;
+    if (repeated && (repeated->is_known || !catch_is_possible(repeated)))
+        worst = repeated->is_known ? CATCH_KNOWN : CATCH_FAILED;
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->test == test && !f->is_warning && f->stage != CATCH_DROPPED && failure_outcome(c, f) < worst)
+        const bool sets_outcome = !f->is_warning || f->is_known; /* A possible violation is its test's error. */
+        if (f->test == test && sets_outcome && f->stage != CATCH_DROPPED && failure_outcome(c, f) < worst)
             worst = failure_outcome(c, f);
     }
     return worst;

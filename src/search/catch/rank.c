@@ -24,6 +24,7 @@ const struct catch_reason_row catch_reasons[REASONS] = {
     [REASON_TEST_DATA_RACE] = {"test_data_race", 3},
     [REASON_NO_PAUSE] = {"no_pause", 3},
     [REASON_SHORT_PAUSE] = {"short_pause", 3},
+    [REASON_POSSIBLE] = {"possible_violation", CATCH_RANK_NOTE},
     [REASON_RULE] = {"rule", CATCH_RANK_NOTE},
     [REASON_UNWEIGHED] = {"unknown_pause", CATCH_RANK_NOTE},
     [REASON_LONG_PAUSE] = {"long_pause", CATCH_RANK_NOTE},
@@ -144,7 +145,7 @@ enum catch_reason catch_reason(const struct catch *c, const struct catch_failure
     if (f->is_native)
         return f->needs_others ? REASON_ORDER : REASON_NATIVE;
     if (f->is_warning)
-        return REASON_RULE;
+        return catch_is_possible(f) ? REASON_POSSIBLE : REASON_RULE;
     if (f->result.kind == TRIAGE_VIOLATION)
         return REASON_VIOLATION;
     if (is_only_under_drd(c, f))
@@ -171,6 +172,11 @@ bool catch_may_be_stall(const struct catch *c, const struct catch_failure *f)
     return reason >= REASON_UNWEIGHED;
 }
 
+bool catch_is_possible(const struct catch_failure *f)
+{
+    return f->result.kind == TRIAGE_POSSIBLE;
+}
+
 bool catch_is_finding(const struct catch *c, const struct catch_failure *f)
 {
     if (f->is_known || f->stage == CATCH_DROPPED)
@@ -180,7 +186,7 @@ bool catch_is_finding(const struct catch *c, const struct catch_failure *f)
 
 bool catch_counts(const struct catch *c, const struct catch_failure *f)
 {
-    if (!catch_is_finding(c, f))
+    if (!catch_is_finding(c, f) || catch_is_possible(f))
         return false;
     if (c->options.is_strict || c->options.are_flaky)
         return true;

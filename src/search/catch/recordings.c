@@ -88,7 +88,7 @@ void recording_run(const struct catch *c, const struct job *job, struct job_resu
 
     explore_nodeless_excuse(&out->result);
     const enum run_outcome outcome = run_outcome_of(out->result.kind);
-    out->unchecked = outcome == RUN_UNCHECKED;
+    out->unchecked = out->result.kind == TRIAGE_BROKEN;
     out->tally.runs = !out->unchecked;
     out->tally.passes = outcome == RUN_PASSED;
     out->has_failure = novelty_read(c, job->test, path, &out->result, out);

@@ -254,7 +254,9 @@ static void failure_advance(struct catch *c, struct catch_failure *f, enum catch
     const bool fails_only_simulated = !catch_is_recorded(f) && f->result.red && passes_outside && !t->simulated.passes;
     const bool is_violation = f->result.kind == TRIAGE_VIOLATION;
     const bool blames_simulator = fails_only_simulated && !is_violation && !catch_fails_natively(c, f);
-    if (f->is_warning)
+    if (catch_is_possible(f) && f->is_known)
+        f->stage = CATCH_KEEP;
+    else if (f->is_warning)
         f->stage = f->is_known ? CATCH_DROPPED : CATCH_RANKED;
     else if (catch_is_of_service(c)) /* It has no native runs, and takes a minute to shrink. */
         f->stage = f->is_known ? CATCH_KEEP : CATCH_SHOW;
@@ -332,6 +334,8 @@ static bool failure_add(struct catch *c, const struct job *job, const struct job
 {
     const struct triage_result *result = &r->result;
     const struct catch_test *t = &c->test[job->test];
+    const bool is_warning = !triage_kinds[result->kind].failure;
+    const bool is_unnoticed = result->kind == TRIAGE_VIOLATION && !result->red && !catch_has_faults(c);
     for (struct catch_failure *w = c->failure; w < c->failure + c->failures; w++) {
         if (w->is_warning && w->stage == CATCH_RANKED && text_is(w->result.fingerprint, result->fingerprint))
             w->stage = CATCH_DROPPED;
@@ -348,9 +352,8 @@ static bool failure_add(struct catch *c, const struct job *job, const struct job
                                 .way = way_of(job),
                                 .batches = t->trials.batches,
                                 .is_reduced = r->trials.is_reduced,
-                                .is_warning = result->kind == TRIAGE_RULE,
-                                .has_passed = result->kind == TRIAGE_RULE || (result->kind == TRIAGE_VIOLATION &&
-                                                                              !result->red && !catch_has_faults(c)),
+                                .is_warning = is_warning,
+                                .has_passed = is_warning || is_unnoticed,
                                 .is_known = is_known(c, result)};
     failure_advance(c, f, CATCH_CONFIRM);
     if (is_first_with_fingerprint(c, f))
@@ -647,6 +650,18 @@ static void unended_note(const struct catch *c, struct catch_test *t)
     note_take(t, why);
 }
 
+/* No later run has confirmed the violation, so the test has neither passed nor failed. */
+static void possible_note(struct catch *c, size_t test)
+{
+    struct catch_test *t = &c->test[test];
+    for (size_t i = 0; i < c->failures; i++) {
+        const struct catch_failure *f = &c->failure[i];
+        const bool is_of_test = f->test == test || t->repeats == i + 1;
+        if (is_of_test && catch_is_possible(f) && catch_is_finding(c, f))
+            error_take(t, f->result.note);
+    }
+}
+
 static bool has_missed_overload(const struct catch *c)
 {
     bool is_wanted = false;
@@ -673,6 +688,7 @@ void results_close(struct catch *c)
     }
     for (size_t i = 0; i < c->tests; i++) {
         struct catch_test *t = &c->test[i];
+        possible_note(c, i);
         if (t->natives.passes_in_order) {
             note_take(t, xasprintf("it fails alone, but passed %u of %u native runs after the tests before it",
                                    t->natives.passes_in_order, t->natives.passes_in_order));

@@ -67,6 +67,9 @@ static void reason_print(const struct catch *c, const struct catch_failure *f, F
         place_print(" at ", f->defect.place, out);
     } else if (f->result.is_promise && *f->diagnostic->title && !has_title) {
         text_plain(f->diagnostic->title, out);
+    } else if (reason == REASON_POSSIBLE) {
+        fputs("possible violation: ", out);
+        text_plain(f->result.title, out);
     } else if (reason == REASON_VIOLATION || reason == REASON_RULE || reason == REASON_FAULTS) {
         const bool is_named_by_rule =
             *f->result.reference && (reason != REASON_FAULTS || f->result.kind == TRIAGE_FAULT_RULE);

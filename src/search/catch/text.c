@@ -158,7 +158,10 @@ void catch_text_failure(const struct catch *c, const struct catch_failure *f, bo
 {
     const bool is_failure = catch_counts(c, f) || (catch_is_finding(c, f) && catch_rank(c, f) < CATCH_RANK_NOTE);
     const char *failed = target_excludes(c, f) && !f->has_passed ? "OTHER" : "FAILED";
-    const char *label = f->is_warning ? "WARNING" : f->is_known ? "KNOWN" : is_failure ? failed : "NOTE";
+    const char *warning = catch_is_possible(f) ? "POSSIBLE" : "WARNING";
+    const char *label = is_failure ? failed : "NOTE";
+    if (f->is_known || f->is_warning)
+        label = f->is_known ? "KNOWN" : warning;
     struct folded first;
     folded_begin(&first);
     fprintf(first.out, "%s%-10s%s ", is_failure ? style->bad : style->warn, label, style->plain);
@@ -354,7 +357,8 @@ static void repeats_print(const struct catch *c, FILE *out)
         const struct catch_failure *f = c->test[i].repeats ? &c->failure[c->test[i].repeats - 1] : NULL;
         if (!f)
             continue;
-        fprintf(out, "%-10s ", f->is_known ? "KNOWN" : "FAILED");
+        const char *label = catch_is_possible(f) ? "POSSIBLE" : "FAILED";
+        fprintf(out, "%-10s ", f->is_known ? "KNOWN" : label);
         catch_text_name(c, i, out);
         fputs(", like ", out);
         catch_text_name(c, f->test, out);

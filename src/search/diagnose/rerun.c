@@ -31,7 +31,7 @@ bool session_is_over(const struct session *s)
 
 bool session_is_about_raft(const struct session *s)
 {
-    return s->origin.result.kind == TRIAGE_VIOLATION || s->origin.result.kind == TRIAGE_RULE;
+    return triage_is_of_raft(s->origin.result.kind);
 }
 
 bool session_begins(struct session *s, const char *experiment)

@@ -29,7 +29,7 @@ static bool is_named_by_rule(const struct triage_result *r)
 /* Under faults, a bug of Raft is the same whichever check notices it. */
 static bool keeps_place(const struct shrink_origin *from, const struct triage_result *r)
 {
-    const bool is_of_raft = from->result.kind == TRIAGE_VIOLATION || is_named_by_rule(&from->result) ||
+    const bool is_of_raft = triage_has_violation(from->result.kind) || is_named_by_rule(&from->result) ||
                             (from->result.kind == TRIAGE_HANG && !from->result.is_cut_off);
     const bool has_faults = plan_has_faults(&from->plan) || plan_has_inside(&from->plan);
     return (is_of_raft && has_faults) || recurrence_is_at_same_place(&from->result, r);

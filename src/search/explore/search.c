@@ -273,7 +273,7 @@ static void fresh_note(struct search *s, struct search_case *c, const struct exp
 {
     if (*c->tactic) {
         c->election_timeout = o->openings.election_timeout; /* Random faults distort it too much. */
-        c->openings = c->kind < TRIAGE_RULE ? 0 : o->openings.count;
+        c->openings = triage_kinds[c->kind].failure ? 0 : o->openings.count;
         c->opening = xmemdup(o->openings.opening, sizeof o->openings.opening);
     }
     c->fresh = xmalloc(o->features * sizeof *c->fresh);
@@ -293,7 +293,7 @@ static void breaks_note(struct search_case *c, const struct explore_outcome *o, 
 
     c->exposures = o->exposures.count;
     c->exposure = xmemdup(o->exposures.exposure, c->exposures * sizeof *c->exposure);
-    for (size_t i = 0; !*c->tactic && c->kind >= TRIAGE_RULE && i < o->openings.count; i++)
+    for (size_t i = 0; !*c->tactic && !triage_kinds[c->kind].failure && i < o->openings.count; i++)
         if (o->openings.opening[i].traits & (OPENING_LEAD_ERRS | OPENING_PIVOT_ERRS))
             *ARRAY_ADD(c->opening, c->openings) = o->openings.opening[i];
 }
@@ -341,7 +341,7 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     if (s->options.is_service)
         c->deeds = o->deeds;
     c->project_lines = o->project_lines;
-    if (c->kind == TRIAGE_BROKEN)
+    if (run_outcome_of(c->kind) == RUN_UNCHECKED)
         text_copy(o->done ? r->note : o->why, c->note, sizeof c->note);
     c->has_error = explore_has_error(o);
     c->is_promise = r->is_promise;
@@ -659,9 +659,13 @@ int search_exit(const struct search *s)
 {
     if (search_failures(s))
         return DRD_EXIT_DIFFERS;
+    for (const struct search_group *g = s->group; g < s->group + s->groups; g++) {
+        if (g->least.kind == TRIAGE_POSSIBLE && !g->known)
+            return DRD_EXIT_CANNOT;
+    }
     if (s->has_error || search_checked_nothing(s) || s->raft_seen.has_unfit_file)
         return DRD_EXIT_CANNOT;
     if (search_struck_nothing(s) && s->unstruck > s->calm)
         return DRD_EXIT_CANNOT;
-    return !s->done || 2 * run_outcome_count(s->count, RUN_UNCHECKED) > s->done ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
+    return !s->done || 2 * s->count[TRIAGE_BROKEN] > s->done ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }

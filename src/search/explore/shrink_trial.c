@@ -67,7 +67,7 @@ static bool succeeded(const struct shrinker *s, const struct explore_outcome *ou
     if (!out->done || out->stopped ||
         !(s->o->only_delays || s->is_lean ? recurrence_is : shrink_is_same)(s->from, &out->result))
         return false;
-    if (s->from->result.kind == TRIAGE_VIOLATION && out->result.kind != TRIAGE_VIOLATION)
+    if (triage_has_violation(s->from->result.kind) && out->result.kind > s->from->result.kind)
         return false; /* the rule is broken, and nothing came of it */
     if (s->goal == GOAL_EVENTS)
         return size + s->events / CLEARLY < s->events;

@@ -494,7 +494,7 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
     out->deeds = l.deeds.deeds;
     deeds_see_run(&out->deeds, run, &out->actions);
     free(l.deeds.snapshot);
-    if (t->census_length && out->result.kind >= TRIAGE_RULE)
+    if (t->census_length && !triage_kinds[out->result.kind].failure)
         call_census_take(&out->census, path, l.finder, MAX(t->aimed_at, out->ready + s->first_strike), t->census_length);
     opening_finder_destroy(l.finder);
     look_times(&l, run);

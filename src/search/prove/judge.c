@@ -36,7 +36,7 @@ static bool went_on(const struct prove_run *r, uint64_t moment)
 struct prove_run prove_judge(const struct prove_target *t, const struct explore_outcome *o)
 {
     const struct triage_result *result = &o->result;
-    bool violated = result->kind == TRIAGE_VIOLATION, same;
+    bool violated = triage_has_violation(result->kind), same;
     struct prove_run r = {.end = PROVE_OPEN, .world = o->world, .passed = o->done && result->exit_status == 0};
     uint64_t broken = broken_at(t, o, &r.broke);
     bool unsure = o->breaks_more && !r.broke; /* it may be among those that were not kept */

@@ -64,6 +64,8 @@ static bool is_failed(const struct verdict *v)
 {
     if (v->claims.failure == CLAIM_RULE)
         return verdict_rule_fails(v);
+    if (v->claims.failure == CLAIM_VIOLATION)
+        return v->status == VERDICT_VIOLATED;
     return v->claims.failure != CLAIM_NONE || account_has_failed(v->account);
 }
 
@@ -73,6 +75,8 @@ static const char *badge_of(const struct verdict *v)
         return describer_of(v->claims.failure)->badge ?: "Failed";
     if (v->autopsy)
         return "No problem";
+    if (v->finding)
+        return "Possible violation";
     if (verdict_passed_without_raft(v))
         return "Passed";
     return v->status == VERDICT_NONE ? "No violation" : "Unknown";

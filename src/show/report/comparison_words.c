@@ -45,11 +45,13 @@ char *comparison_rule_text(const struct comparison *c, int side)
         return NULL;
     const struct sentence renamed = verdict_short_sentence(&c->side[side].conclusion->verdict, &b->says);
     const struct raft_break *first = compared_run_break(&c->side[0]);
-    if (side && first && first->class == b->class && first->likely == b->likely)
-        return xasprintf("B %sbreaks that rule too.", b->likely ? "likely " : "");
+    const enum raft_grade grade = raft_break_grade(c->side[side].conclusion->model, b);
+    const char *adverb = grade == GRADE_SEEN ? "" : "possibly ";
+    if (side && first && first->class == b->class && raft_break_grade(c->side[0].conclusion->model, first) == grade)
+        return xasprintf("B %sbreaks that rule too.", adverb);
     char says[SENTENCE_MAX];
-    return xasprintf("%c %sbreaks a rule of Raft [%s]: %s", 'A' + side, b->likely ? "likely " : "",
-                     raft_classes[b->class].id, sentence_text(&renamed, says, sizeof says));
+    return xasprintf("%c %sbreaks a rule of Raft [%s]: %s", 'A' + side, adverb, raft_classes[b->class].id,
+                     sentence_text(&renamed, says, sizeof says));
 }
 
 char *comparison_setup_text(const struct comparison *c)

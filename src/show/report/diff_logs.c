@@ -135,10 +135,8 @@ void diverged_draw(const struct comparison *c, struct logs_pen *pen)
 static char *place_text(const struct comparison *c, int side)
 {
     const struct raft_finding *f = finding_of(c, side);
-    const char *doubt = verdict_doubt(&c->side[side].conclusion->verdict);
-    const bool is_seen = index_watch_count(&c->side[side].events.watch[side], f->cluster, HOLDING_COMMIT_SEEN) > 1;
-    return xasprintf("at index %" PRIu64 " in %c%s%s%s", f->index, 'A' + side, is_seen ? "" : " (inferred)",
-                     doubt ? ", if " : "", doubt ?: "");
+    const bool is_seen = raft_finding_grade(c->side[side].conclusion->model, f) == GRADE_SEEN;
+    return xasprintf("at index %" PRIu64 " in %c%s", f->index, 'A' + side, is_seen ? "" : " (possible)");
 }
 
 /* Agreement is a claim too. It needs an entry that two nodes committed. */

@@ -245,7 +245,7 @@ static void rows_make(struct story *s, size_t rows)
         *ARRAY_ADD(s->row, s->rows) = xstrdup("no leader was seen");
     if (names_property)
         *ARRAY_ADD(s->row, s->rows) =
-            xasprintf("%s violated%s", raft_property_names[v->finding->property].name, verdict_doubt(v) ? "?" : "");
+            xasprintf("%s violated%s", raft_property_names[v->finding->property].name, verdict_doubts(v) ? "?" : "");
     if (s->has_other_clusters)
         *ARRAY_ADD(s->row, s->rows) = xstrdup("(other clusters are not shown)");
 }

@@ -73,18 +73,23 @@ static bool is_made_here(const char *id)
     return is_own;
 }
 
+static const char *group_label(const struct search_group *g)
+{
+    if (g->known)
+        return "KNOWN";
+    if (g->least.kind == TRIAGE_POSSIBLE)
+        return "POSSIBLE";
+    return triage_kinds[g->least.kind].failure ? "FAILS" : "RULE ";
+}
+
 static void print_group(const struct cmd_context *c, const struct search *s, const struct search_group *g,
                         bool has_screen)
 {
     bool failure = triage_kinds[g->least.kind].failure && !g->known;
     printf("%s%s%s  %s%s%s  %zu of %" PRIu64 " runs, the first with seed %" PRIu64 "%s\n",
-           term_code(c->color, failure ? TERM_BAD : TERM_WARN),
-           failure    ? "FAILS"
-           : g->known ? "KNOWN"
-                      : "RULE ",
-           term_code(c->color, TERM_PLAIN), term_code(c->color, TERM_STRONG), g->first.fingerprint,
-           term_code(c->color, TERM_PLAIN), g->count, s->done, g->first.seed,
-           search_plan_is_continued(g->first.plan) ? " and a plan" : "");
+           term_code(c->color, failure ? TERM_BAD : TERM_WARN), group_label(g), term_code(c->color, TERM_PLAIN),
+           term_code(c->color, TERM_STRONG), g->first.fingerprint, term_code(c->color, TERM_PLAIN), g->count, s->done,
+           g->first.seed, search_plan_is_continued(g->first.plan) ? " and a plan" : "");
     printf("   %-10s ", "WHAT");
     if (!g->first.is_promise)
         printf("%s: ", triage_kinds[g->least.kind].title);
@@ -94,6 +99,8 @@ static void print_group(const struct cmd_context *c, const struct search *s, con
         print_row("RUN", g->first.shown.story, "");
     if (!has_screen)
         print_row("CAUSE", g->first.shown.cause, g->first.reference);
+    if (g->least.kind == TRIAGE_POSSIBLE)
+        print_row("NOTE", g->first.note, "");
     if (g->kept) {
         printf("   %-10s %s", "KEPT", run_name(g));
         for (size_t i = 1; i < g->kept; i++)
@@ -216,7 +223,7 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
     char all[TEXT_MAX], world[TEXT_MAX], length[TEXT_MAX];
     if (!s->options.is_shipped)
         print_unreached(s);
-    printf("%s%s run%s, %zu failure%s%s", term_code(c->color, found || s->has_error ? TERM_BAD : TERM_GOOD),
+    printf("%s%s run%s, %zu failure%s%s", term_code(c->color, search_exit(s) ? TERM_BAD : TERM_GOOD),
            text_count(s->done, all, sizeof all), s->done == 1 ? "" : "s", found, found == 1 ? "" : "s",
            term_code(c->color, TERM_PLAIN));
     for (size_t k = 0, shown = 0; k < TRIAGE_KINDS; k++)
