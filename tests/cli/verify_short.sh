@@ -18,6 +18,20 @@ verify 1 early.drd early '.before == null and .now.runs == 1'
 verify 0 early.drd never '.before == {runs: 5, failed: 5, survives_ns: null} and .shortened_passes == 21
     and .whole_passes == 3 and .passes == 24 and .shortened_ns > 200e6 and .shortened_ns < 2e9'
 
+# Passes are no cure unless the node has to make the same decision again, also for a saved case.
+expect 0 "$drd" verify -j 1 --runs 3 --save early.verify early.drd -- ./voter never
+says 'CURED +two votes in one term +The situation came up in 3 of 3 runs'
+expect 2 "$drd" verify -j 1 --runs 3 early.drd -- ./voter calm
+says 'UNKNOWN +The test passes, but no second candidate asked .* removed the trigger'
+expect 2 "$drd" verify -j 1 --runs 3 --json early.verify -- ./voter calm
+jq -e '.cases[0] | .doubt == "unreached" and .situation.id == "rival" and .situation.met == 0 and .searched > 0' out \
+    >/dev/null || wrong "the saved case has no situation"
+grep -v '^situation' early.verify >old.verify
+expect 0 "$drd" verify -j 1 --runs 3 old.verify -- ./voter calm
+says 'This shows only that the test now passes'
+sed 's/^situation .*/situation rival 0 0/' early.verify >bad.verify
+refuse 129 '*bad.verify: line *: situation: *' "$drd" verify -j 1 bad.verify
+
 # A later failure is no cure, and neither is a change that breaks the end of the test.
 expect 1 "$drd" verify -j 1 early.drd -- ./voter late
 grep -q '^PASSES  *21 shortened to [0-9]* ms of simulated time, and 0 whole$' out || wrong "the passes are not listed"

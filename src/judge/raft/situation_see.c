@@ -38,6 +38,11 @@ static struct scene scene_of(const struct step *s, struct each *all, struct raft
     return c;
 }
 
+static bool hears_messages(const struct raft_node *n)
+{
+    return n->book.trigger.at.how != RAFT_HOW_NONE;
+}
+
 /* ---- counting ---- */
 
 /* The fourth trait of each situation is whether the node has restarted. */
@@ -59,18 +64,20 @@ static void situation_meet(struct scene *c, enum situation_kind kind, bool first
     situation_close(c, kind);
 }
 
-/* If the situation was not recognized before its wrong answer, its absence from another run would mean nothing. */
+/* If the situation was not recognized before its wrong answer, its absence from another run would mean nothing. An
+ * exception is a follower that keeps an entry which its leader lacks: its state shows only the right answer. */
 static void breaks_label(struct raft_model *m, void *state)
 {
     for (size_t i = m->breaks; i-- > 0 && !m->rule_break[i].has_situation;) {
         struct raft_break *b = &m->rule_break[i];
         const struct decider *own = b->unrecorded ? NULL : each_at(state, b->at.node);
         const enum situation_kind kind = situation_of_break(b);
+        const bool keeps_entry = kind == SITUATION_UNVERIFIED || kind == SITUATION_MISMATCH;
         b->has_situation = true;
         if (own && own->latest[kind])
             b->situation = (struct situation){kind, own->latest[kind]};
-        else if (kind == SITUATION_CONFLICT) /* The nodes' state shows only the right answer. */
-            b->situation = (struct situation){kind, UINT16_MAX};
+        else if (kind == SITUATION_CONFLICT || (own && keeps_entry && !hears_messages(&m->node[b->at.node])))
+            b->situation = (struct situation){SITUATION_CONFLICT, UINT16_MAX};
     }
 }
 
@@ -276,7 +283,8 @@ static void entries_send(struct scene *c, const struct raft_message *m)
         has_acknowledgement |= peer->acknowledged.term == m->term && peer->acknowledged.index >= index;
     const bool is_sent_again =
         x && x->append_sent.term == m->term && x->append_sent.index + x->append_sent.count >= index;
-    situation_meet(c, SITUATION_MINORITY, is_sent_again, has_acknowledgement, false);
+    situation_meet(c, SITUATION_MINORITY, is_sent_again, has_acknowledgement,
+                   MAX(n->last, m->prev_index + m->entries) > index);
 }
 
 static void message_send(struct scene *c, const struct raft_message *m)
@@ -388,7 +396,7 @@ static void state_see(struct scene *c, const struct raft_fact *f)
     const bool is_new_term = is_of_term && f->term > n->term;
     const bool is_own_entry = f->kind == RAFT_FACT_APPEND && f->entry.term == n->leading;
     if (node_leads(n) && (is_new_term || is_own_entry) && n->last && !stated_is_on_majority(&c->step, n->last))
-        situation_meet(c, SITUATION_MINORITY, true, false, false);
+        situation_meet(c, SITUATION_MINORITY, true, false, n->last + is_own_entry > n->commit + 1);
     if (is_new_term)
         term_adopt(c, f->term);
 
@@ -412,11 +420,6 @@ static void state_see(struct scene *c, const struct raft_fact *f)
 }
 
 /* ---- facts ---- */
-
-static bool hears_messages(const struct raft_node *n)
-{
-    return n->book.trigger.at.how != RAFT_HOW_NONE;
-}
 
 static void before(struct step *s, void *state)
 {
@@ -450,13 +453,13 @@ static void after(struct step *s, void *state)
     breaks_label(s->model, state);
 }
 
-/* The answer is seen when the node shows its own log, or stands for election. */
+/* The answer is seen when the node shows its own log, or stands for election. A first entry is often built in. */
 static void restart(struct step *s, void *state)
 {
     struct scene c = scene_of(s, state, s->node);
     memset(c.own->open, 0, sizeof c.own->open);
     if (s->node->term)
-        situation_open(&c, SITUATION_RESTART, s->node->last, s->node->snapshot, c.own->has_replaced);
+        situation_open(&c, SITUATION_RESTART, s->node->last > 1, s->node->snapshot, c.own->has_replaced);
     c.own->asked = c.own->followed = 0;
     c.own->has_replaced = false;
 }

@@ -196,9 +196,10 @@ struct raft_reach checked_reach(const struct verdict *v)
             reach.index = m->cluster[i].committed;
     }
     reach.has_compared = m->compared != 0;
+    reach.is_doubtful = verdict_gap(v, GAP_POSSIBLE) != NULL;
     reach.situations = m->situations;
     for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++)
-        reach.situations.broken |= UINT64_C(1) << situation_of_break(b);
+        reach.situations.broken |= UINT64_C(1) << situation_of_break(b) | UINT64_C(1) << b->situation.kind;
     return reach;
 }
 
@@ -212,15 +213,22 @@ static unsigned failure_facts(const struct verdict *v)
     return (v->finding ? raft_property_facts(v->finding->property) : 0) | (b ? raft_class_facts(b->class) : 0);
 }
 
-/* A failed test or a crash may have nothing to do with a rule that was broken in its run. */
+/* A harmful rule that was broken before a test failed may be the cause. drd verify sees whether it always is. */
 static struct situation cause_situation(const struct verdict *v)
 {
     const struct raft_break *b = v->cause.rule_break;
     if (!b)
         return (struct situation){0};
-    const bool is_subject = v->claims.failure == CLAIM_VIOLATION || v->claims.failure == CLAIM_RULE;
-    const bool is_cause = v->cause.explains_crash || (b->is_lasting && !v->is_after_failure);
-    return is_subject || is_cause ? b->situation : (struct situation){0};
+    const bool may_harm = b->spoils != RAFT_SPOILS_NOTHING && !b->harmless && !b->is_latent && !*b->library;
+    const bool is_suspect = !v->is_after_failure && (may_harm || b->is_lasting || v->cause.explains_crash);
+    switch (v->claims.failure) {
+    case CLAIM_VIOLATION:
+    case CLAIM_RULE: return b->situation;
+    case CLAIM_CHECK:
+    case CLAIM_CRASH: return is_suspect ? b->situation : (struct situation){0};
+    case CLAIM_PROMISE: return v->finding ? b->situation : (struct situation){0};
+    default: return (struct situation){0};
+    }
 }
 
 /* The fewest of the facts `seen` that show the broken rule and the violation. The facts with high bits are dropped

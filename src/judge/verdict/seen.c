@@ -99,7 +99,7 @@ bool raft_reach_covers(const struct raft_reach *reach, const struct raft_reach *
     const bool has_nodes = reach->nodes >= need->nodes && reach->logs >= need->logs;
     const bool has_worked = reach->led >= need->led && reach->index >= need->index;
     const bool has_facts = !(need->sight & ~reach->sight) && reach->has_compared >= need->has_compared;
-    return has_nodes && has_worked && has_facts;
+    return has_nodes && has_worked && has_facts && !reach->is_doubtful;
 }
 
 /* Without nodes or a leader, most facts are missing too. So those come first. */
@@ -107,7 +107,9 @@ void raft_reach_lack_words(const struct raft_reach *reach, const struct raft_rea
 {
     char words[SIGHT_WORDS];
     assert(!raft_reach_covers(reach, need));
-    if (need->nodes && !reach->nodes)
+    if (reach->is_doubtful)
+        snprintf(out, size, "a violation of Raft is possible");
+    else if (need->nodes && !reach->nodes)
         snprintf(out, size, "DRD saw no Raft node");
     else if (reach->nodes < need->nodes)
         snprintf(out, size, "DRD saw only %u of %u nodes", reach->nodes, need->nodes);

@@ -41,7 +41,8 @@ struct raft_reach {
     unsigned led;      /* clusters that had a leader */
     uint64_t index;    /* the highest at which a node committed a known entry */
     bool has_compared; /* Two nodes committed one index. */
-    uint8_t unused[3]; /* The cache of triage stores every byte, and an initializer leaves padding undefined. */
+    bool is_doubtful;  /* A violation is possible, so the run covers no need. */
+    uint8_t unused[2]; /* The cache of triage stores every byte, and an initializer leaves padding undefined. */
     struct situation situation;   /* of a need: a cure must meet it in some of its runs */
     struct situations situations; /* of a run */
 };

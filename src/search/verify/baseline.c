@@ -119,6 +119,16 @@ void baseline_keep(const struct baseline *b)
     old_build_keep(&b->build);
 }
 
+/* Another failed run shows that less is enough to see the failure. A test that also fails without the broken rule does
+ * not depend on that rule. */
+static void need_lower(struct verify_case *c, const struct raft_reach *need)
+{
+    const bool is_of_other_cause = c->need.situation.kind && c->need.situation.kind != need->situation.kind;
+    raft_reach_lower(&c->need, need);
+    if (is_of_other_cause && !case_failure_is_of_raft(&c->failure))
+        c->need = (struct raft_reach){0};
+}
+
 /* A run from elsewhere could claim any count. */
 bool baseline_restore(struct baseline *b, struct verify_result *r, struct drd_error *e)
 {
@@ -129,7 +139,7 @@ bool baseline_restore(struct baseline *b, struct verify_result *r, struct drd_er
         old_count_load(&b->count, b->build.origin.path, b->build.options->delay);
     case_others_set(&b->build.subject, &b->count.base);
     if (*b->count.base.failure.fingerprint)
-        raft_reach_lower(&b->build.subject.need, &b->count.base.need);
+        need_lower(&b->build.subject, &b->count.base.need);
     return true;
 }
 
@@ -271,8 +281,8 @@ static bool outcome_note(void *context, const struct rerun *run, struct drd_erro
     series->outcome[run->variant->number] = (char)outcome;
     if (outcome == OLD_FAILED && (!series->failed_ns || run->outcome->world < series->failed_ns))
         series->failed_ns = run->outcome->world;
-    if (outcome == OLD_FAILED) /* This run shows that less is enough to see the failure. */
-        raft_reach_lower(&c->need, &run->outcome->result.raft_seen.need);
+    if (outcome == OLD_FAILED)
+        need_lower(c, &run->outcome->result.raft_seen.need);
     others_note(c, run);
     figures_set(b, CASE_RUNS_MOST);
     return true;

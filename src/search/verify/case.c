@@ -58,8 +58,7 @@ bool case_failure_is_of_rule(const struct case_failure *f)
 
 bool case_failure_is_of_raft(const struct case_failure *f)
 {
-    return case_failure_is_of_rule(f) || f->kind == TRIAGE_VIOLATION || f->kind == TRIAGE_FAULT_RULE ||
-           f->kind == TRIAGE_RULE;
+    return case_failure_is_of_rule(f) || triage_is_of_raft(f->kind) || f->kind == TRIAGE_FAULT_RULE;
 }
 
 struct raft_reach case_need_of(const struct triage_result *failure)

@@ -169,7 +169,7 @@ static bool search_keep(void *context, const char *run, struct search_case *c, s
     const bool is_failure = run_outcome_of(c->kind) == RUN_FAILED || case_is_same(&k->subject, &f);
     const bool wants_other = wants_failure_search(k) && !*k->result->other.failure.fingerprint;
     const bool is_needless = !case_is_same(&k->subject, &f) && !wants_other;
-    if (!is_failure || is_needless || check_has_failed(k))
+    if (!is_failure || is_needless || check_has_failed(k) || c->kind == TRIAGE_POSSIBLE)
         return true;
 
     /* A search does not tell the place of a failure. */

@@ -34,9 +34,9 @@ void cure_count(struct check *k)
 void cure_see(struct check *k, const struct triage_result *run)
 {
     const struct situation wanted = k->subject.need.situation;
+    k->result->cure.broken += situation_is_broken(&run->raft_seen.reach.situations, wanted);
     if (!wanted.kind || run->has_lost_source || run_outcome_of(run->kind) == RUN_UNCHECKED)
         return;
-    k->result->cure.broken += situation_is_broken(&run->raft_seen.reach.situations, wanted);
     *ARRAY_ADD(k->reach, k->reaches) = run->raft_seen.reach;
     cure_count(k);
 }
@@ -49,8 +49,8 @@ enum verify_doubt cure_doubt(const struct check *k)
     const struct rates decisions = {{old->failed + old->right, old->failed}, {cure->met, 0}};
     if (!old->need.situation.kind)
         return DOUBT_NONE;
-    if (cure->broken)
-        return DOUBT_BROKEN;
+    if (cure->broken) /* If the test passes nevertheless, the rule was not the cause of its failure. */
+        return case_failure_is_of_raft(&old->failure) ? DOUBT_BROKEN : DOUBT_NONE;
     const bool accepts_less = k->options->runs || !old->failed;
     return cure->met && (accepts_less || rates_p_value(decisions) <= CURE_LEVEL) ? DOUBT_NONE : DOUBT_UNMET;
 }
@@ -82,12 +82,14 @@ static bool text_has_excerpt(const char *text, const struct excerpt *x)
     return false;
 }
 
-/* The excerpt ends with the line that acts. A line with values before it is its condition. */
+/* The excerpt ends with the line that acts. A line with values before it is its condition. Returns 0 if no line has
+ * values: the place may then only be where the node printed its state. */
 static unsigned deciding_line(const struct excerpt *x)
 {
-    unsigned number = x->place.line;
+    unsigned number = 0;
     for (const struct excerpt_line *line = x->line; line < x->line + x->lines; line++)
-        number = line->values && line->number < x->place.line ? line->number : number;
+        if (line->values && (!number || line->number < x->place.line))
+            number = line->number;
     return number;
 }
 
@@ -103,7 +105,7 @@ void cure_line_compare(struct verify_result *r)
     for (size_t i = 0; i < all.count; i++) {
         const struct excerpt *x = all.item[i];
         char path[PATH_MAX];
-        if (x->role != EXCERPT_CAUSE || !x->lines || !source_in_checkout(x->place.file, path))
+        if (x->role != EXCERPT_CAUSE || !deciding_line(x) || !source_in_checkout(x->place.file, path))
             continue;
         char *text = textfile_read(path, DRD_EXIT_CANNOT, NULL);
         if (text && text_has_excerpt(text, x))

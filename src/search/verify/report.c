@@ -360,6 +360,8 @@ static void failure_print(const struct verify_result *r, FILE *out)
         what = "The test passes, but Raft is still violated";
     else if (r->failure.has_test_passed && (kind == TRIAGE_RULE || kind == TRIAGE_FAULT_RULE))
         what = "The test passes, but a node still breaks a rule";
+    else if (kind == TRIAGE_POSSIBLE)
+        what = "The violation is still possible";
     else if (kind == TRIAGE_FAULT_RULE)
         what = "A node still breaks a rule";
     fprintf(out, "%s%s%s:\n", what, ways[r->stage], is_same ? "" : ", in another way");
@@ -372,7 +374,7 @@ static void failure_print(const struct verify_result *r, FILE *out)
 
 static void cured_print(const struct verify_result *r, FILE *out)
 {
-    const enum situation_kind kind = r->subject.need.situation.kind;
+    const enum situation_kind kind = r->cure.broken ? SITUATION_NONE : r->subject.need.situation.kind;
     if (kind && case_failure_is_of_rule(&r->subject.failure))
         site_print(&(struct verify_site){0}, "", r->subject.failure.title, out);
     else

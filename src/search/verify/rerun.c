@@ -239,10 +239,18 @@ static const char *why_not_started(const struct reruns *r, const struct explore_
     return name ? why : NULL;
 }
 
+/* A possible violation repeats the case's failure if that was only possible too, or if its cause is seen. */
+static bool is_possible_again(const struct verify_case *c, const struct triage_result *result)
+{
+    const struct case_failure f = case_failure_make(result->kind, result->fingerprint, result->title);
+    const bool has_seen_cause = result->raft_seen.causes & result->raft_seen.others;
+    return f.kind == TRIAGE_POSSIBLE && case_is_same(c, &f) && (c->failure.kind == TRIAGE_POSSIBLE || has_seen_cause);
+}
+
 /* NULL: the run has passed or failed; or the change has broken a source of facts, which is no error of this command. */
 static const char *why_unchecked(const struct reruns *r, const struct explore_outcome *o, const char *path)
 {
-    if (r->test && o->done && o->result.has_lost_source)
+    if (o->done && ((r->test && o->result.has_lost_source) || is_possible_again(r->subject, &o->result)))
         return NULL;
     switch (explore_run_outcome(o)) {
     case RUN_PASSED: return why_left_out(r, o, path);
@@ -262,10 +270,14 @@ static bool repeats_timeout(const struct reruns *r, const struct triage_result *
 }
 
 /* A source of facts may be incomplete only because the plan has ended the run. */
-static bool is_spoiled(const struct explore_outcome *o, bool is_shortened)
+static bool is_spoiled(const struct verify_case *c, const struct explore_outcome *o, bool is_shortened)
 {
     const bool is_cut_off = !o->done || o->stopped || o->result.completion == COMPLETION_CUT_OFF;
-    return is_cut_off || (o->result.has_error && !is_shortened);
+    const struct case_failure f = case_failure_make(o->result.kind, o->result.fingerprint, o->result.title);
+    const bool may_be_own =
+        f.kind == TRIAGE_POSSIBLE &&
+        (case_is_same(c, &f) || situation_is_broken(&o->result.raft_seen.reach.situations, c->need.situation));
+    return is_cut_off || may_be_own || (o->result.has_error && !is_shortened);
 }
 
 static bool outcome_count(struct reruns *r, const struct variant *v, const struct explore_outcome *o, const char *path,
@@ -279,7 +291,7 @@ static bool outcome_count(struct reruns *r, const struct variant *v, const struc
     const struct plan_step *end = r->ignores_end ? NULL : plan_find(&r->subject->plan, PLAN_END);
     const bool is_shortened = end && o->elapsed >= end->at;
     const char *why = why_unchecked(r, o, path);
-    if (why && is_spoiled(o, is_shortened)) {
+    if (why && is_spoiled(r->subject, o, is_shortened)) {
         r->spoiled++;
         text_copy(why, r->why_spoiled, sizeof r->why_spoiled);
     }

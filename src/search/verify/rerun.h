@@ -43,7 +43,7 @@ struct reruns {
 
     unsigned made; /* runs so far */
     bool has_judged;
-    unsigned spoiled;      /* unchecked runs that were cut off or damaged. No number of passes outweighs them. */
+    unsigned spoiled;      /* runs that were cut off or damaged, or may have the failure. No passes outweigh them. */
     char why_spoiled[400]; /* the last of them */
     struct explore_pool *pool;
     struct explore_setting pooled; /* the setting with its shortcuts */

@@ -2,8 +2,9 @@
  *
  *   early   node 3 votes twice in the first round
  *   late    it does so in a round near the end
- *   never   it does not
- *   fails   likewise, but the test fails at its end
+ *   never   it refuses the second candidate
+ *   calm    there is no second candidate
+ *   fails   as never, but the test fails at its end
  *   slow    as never, after a set-up of 3 s */
 #include <stdio.h>
 #include <string.h>
@@ -23,7 +24,13 @@ static void campaign(uint64_t node, uint64_t term)
 {
     mark(node, DRD_MARK_ROLE, term, DRD_CANDIDATE);
     mark(node, DRD_MARK_VOTE, term, node);
-    mark(3, DRD_MARK_VOTE, term, node);
+}
+
+static void rival_yield(uint64_t term)
+{
+    campaign(2, term);
+    mark(1, DRD_MARK_ROLE, term, DRD_LEADER);
+    mark(2, DRD_MARK_ROLE, term, DRD_FOLLOWER);
 }
 
 int main(int argc, char **argv)
@@ -43,8 +50,13 @@ int main(int argc, char **argv)
         usleep(200000);
         clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0}); /* Events get their times from clock reads. */
         campaign(1, term);
-        if (term == wrong_term)
+        mark(3, DRD_MARK_VOTE, term, 1);
+        if (term == wrong_term) {
             campaign(2, term);
+            mark(3, DRD_MARK_VOTE, term, 2);
+        } else if (term == 1 && strcmp(scene, "calm") != 0) {
+            rival_yield(term);
+        }
     }
     if (strcmp(scene, "fails") != 0)
         return 0;
