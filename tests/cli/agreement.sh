@@ -29,7 +29,7 @@ grep -q '^stop .*: *drd replay' out || wrong "no replay is offered for Python"
 
 expect 0 python3 -B "$root/tests/tools/agreement.py" "$drd" "$root/traces" "$root/tests/compat" .
 cat out
-for topic in causes commands counts entries names nodes steps 'stopped nodes'; do
+for topic in causes commands counts entries grades names nodes steps 'stopped nodes'; do
     grep -q "^compared:.* [1-9][0-9]* $topic" out || wrong "no $topic were compared"
 done
 leave

@@ -194,6 +194,11 @@ void facts_apply(struct facts *f, unsigned node, uint64_t index, uint64_t term, 
                                       .entry = {.index = index, .term = term, .digest = state}});
 }
 
+bool facts_saw(const struct facts *f, const struct raft_finding *finding)
+{
+    return raft_finding_grade(f->model, finding) == GRADE_SEEN;
+}
+
 const struct raft_finding *facts_finding(const struct facts *f, enum raft_property property)
 {
     for (size_t i = 0; i < f->model->findings; i++) {

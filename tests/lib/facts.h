@@ -55,6 +55,7 @@ void facts_tell(struct facts *f, unsigned node, struct raft_fact *fact);
 struct raft_message facts_message(enum raft_type type, unsigned from, unsigned to, uint64_t term);
 
 /* The first finding of a property, NULL if there is none. */
+bool facts_saw(const struct facts *f, const struct raft_finding *finding); /* Its grade is GRADE_SEEN. */
 const struct raft_finding *facts_finding(const struct facts *f, enum raft_property property);
 
 #endif

@@ -25,7 +25,7 @@ RAFT_MESSAGES = """SELECT count(*) FROM message WHERE type IN ('RequestVote', 'R
     'AppendEntriesResult', 'InstallSnapshot', 'InstallSnapshotResult', 'TimeoutNow')"""
 ANSWERS = (0, 1, 2)  # exit statuses
 NOTHING, CANNOT = 5, 125
-OUTCOMES = {"healthy": "passed", "broken": "unchecked"}  # of the kinds of drd triage
+OUTCOMES = {"healthy": "passed", "broken": "unchecked", "possible": "unchecked"}  # of the kinds of drd triage
 SEARCHES = {"verify": ["--runs", "1", "--jobs", "1"], "shrink": ["--jobs", "1"]}
 SEARCH_SECONDS = 1  # A search that still runs after this time has accepted the run.
 
@@ -216,6 +216,21 @@ class Checker:
             self.names("triage", text, run.names)
         self.try_suggestions(run, text)
 
+    def check_grade(self, run):
+        verdict = run.explained["verdict"]
+        if "seen" not in verdict:
+            return
+        words = re.search(r"^VERDICT +(.*)", run.explanation, re.M)[1]
+        self.same(
+            "grades",
+            "the violation was seen",
+            json=verdict["seen"],
+            status=verdict["status"] == "violated",
+            text=not words.startswith("possible: "),
+        )
+        if run.explained["outcome"] != "failed":
+            self.same("grades", "the title says possible", json=not verdict["seen"], screen="possible: " in run.screen)
+
     def check_diff(self, run, other):
         if not run.steps:
             return
@@ -273,6 +288,7 @@ class Checker:
         self.check_nodes(run)
         self.check_blame(run)
         self.check_triage(run)
+        self.check_grade(run)
         self.check_diff(run, previous)
         self.try_suggestions(run, run.screen)
         self.totals["runs"] += 1

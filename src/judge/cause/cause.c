@@ -299,10 +299,12 @@ bool cause_is_only_possible(const struct cause *c, const struct raft_finding *f)
     return f && c->rule_break && c->evidence == CLAIM_POSSIBLE;
 }
 
-/* A cause is known only if the break, its class, the violation and the link between them were all observed. */
+/* A cause is known only if the break, its class and its link to the violation were all observed. The harm that a rule
+ * predicts confirms the inferred entries on which that rule rests. */
 static void judge(struct cause *c, const struct raft_model *m, const struct raft_finding *f)
 {
     const struct raft_break *b = c->rule_break;
+    const bool has_seen_harm = f && raft_finding_grade(m, f) == GRADE_SEEN;
     struct sentence why = {0};
     c->certainty = CERTAINTY_KNOWN;
     c->evidence = f && is_linked(m, f, b) ? CLAIM_SEEN : CLAIM_POSSIBLE;
@@ -314,10 +316,10 @@ static void judge(struct cause *c, const struct raft_model *m, const struct raft
 
     if (cause_is_only_possible(c, f))
         sentence_say(&why, "this broken rule came before the violation, but no link between them was observed");
-    else if (!is_seen(m, b))
+    else if (b->likely)
         why = b->settle;
-    else if (f && raft_finding_grade(m, f) != GRADE_SEEN)
-        sentence_say(&why, "the violation is only possible");
+    else if (!is_seen(m, b) && !has_seen_harm)
+        sentence_say(&why, "a log was only inferred from messages");
     if (!sentence_is_empty(&why))
         doubt_add(c, &why);
 }

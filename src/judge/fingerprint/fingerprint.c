@@ -580,6 +580,8 @@ void fingerprint_violation(struct conclusion *c, const struct conclusion_run *ru
     if (shows_stayed_leader(c->verdict.cause.rule_break) &&
         fingerprint_raft_by(&c->verdict, c->verdict.cause.rule_break, &alias))
         fingerprint_alias_add(c, &alias);
+    if (fingerprint_passed_over_alias(&c->verdict, &alias))
+        fingerprint_alias_add(c, &alias);
     if (conclusion_is_red(c) && fingerprint_has_only_later_findings(c->model)) {
         name_failure(name_check, c, run, fingerprint_old_rule);
         fingerprint_alias_add(c, &c->verdict.fingerprint);

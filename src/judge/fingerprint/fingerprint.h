@@ -69,6 +69,7 @@ const struct raft_break *fingerprint_old_rule(const struct raft_model *m, bool h
 const struct raft_break *fingerprint_ungraded_rule(const struct raft_model *m, bool harmful);
 /* The verdict's value without the later rules. False if that is the same value, or named a wrong cause. */
 bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint *out);
+bool fingerprint_passed_over_alias(const struct verdict *v, struct verdict_fingerprint *out); /* likewise */
 /* Whether there are findings, and all are of kinds that were added later. The run was then named by its failed check.
  */
 bool fingerprint_has_only_later_findings(const struct raft_model *m);

@@ -105,6 +105,24 @@ static bool sole_voter_alias(const struct verdict *v, struct verdict_fingerprint
     return true;
 }
 
+/* Earlier releases took two applies for inferred if a commit had been inferred first, and chose the next property. */
+bool fingerprint_passed_over_alias(const struct verdict *v, struct verdict_fingerprint *out)
+{
+    const struct raft_model *m = v->model;
+    if (!v->finding || v->finding->property != RAFT_STATE_MACHINE_SAFETY || v->cause.rule_break)
+        return false;
+
+    const struct raft_finding *next = NULL;
+    for (const struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
+        const bool is_other = f->property != v->finding->property && f->cluster == v->finding->cluster;
+        if (is_other && (!next || f->property < next->property))
+            next = f;
+    }
+    struct verdict former = *v;
+    former.finding = next;
+    return next && fingerprint_raft(&former, out);
+}
+
 static bool is_same_mistake(const struct raft_break *a, const struct raft_break *b)
 {
     return a && b ? a->class == b->class && strcmp(a->shape, b->shape) == 0 : a == b;

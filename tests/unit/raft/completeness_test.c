@@ -29,7 +29,7 @@ static void lack_expect(const struct facts *f)
 {
     const struct raft_finding *found = facts_finding(f, RAFT_LEADER_COMPLETENESS);
     assert_non_null(found);
-    assert_true(found->is_past_end && found->seen);
+    assert_true(found->is_past_end && facts_saw(f, found));
     assert_int_equal(found->index, 2);
     assert_int_equal(found->term, 2);
     assert_int_equal(found->side[1].index, 1);

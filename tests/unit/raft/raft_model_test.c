@@ -308,7 +308,7 @@ static void figure_8_by_messages_alone(void **state)
     const struct raft_finding *told = raft_finding_first(f->model);
     assert_int_equal(told->property, RAFT_STATE_MACHINE_SAFETY);
     assert_int_equal(told->index, 2);
-    assert_true(told->seen);
+    assert_true(facts_saw(f, told));
     assert_int_equal(told->sides, 2);
     assert_string_equal(told->side[0].variant->text, "two");
     assert_string_equal(f->model->node[told->side[0].witness[0].node].name, "s0");
@@ -331,7 +331,7 @@ static void two_leaders_of_one_term(void **state)
     assert_non_null(found);
     assert_int_equal(found->term, 3);
     assert_int_equal(found->sides, 2);
-    assert_true(found->seen);
+    assert_true(facts_saw(f, found));
     facts_sent(f, 1, 2, 3, 0, 0, HEARTBEAT, 0);
     assert_int_equal(f->model->found[RAFT_ELECTION_SAFETY], 1);
 }
@@ -354,7 +354,7 @@ static void second_leader_that_is_not_recorded(void **state)
     raft_model_finish(f->model);
     const struct raft_finding *found = facts_finding(f, RAFT_ELECTION_SAFETY);
     assert_non_null(found);
-    assert_false(found->seen);
+    assert_false(facts_saw(f, found));
 }
 
 static void same_index_and_term_with_other_content(void **state)

@@ -433,9 +433,9 @@ static void judge_run(const struct world *w, enum sight sight, uint64_t seed)
 {
     const struct raft_finding *first = raft_finding_first(w->model);
     const struct raft_finding *safety = finding(w, RAFT_STATE_MACHINE_SAFETY);
-    if (safety && safety->seen && !w->broken)
+    if (safety && raft_finding_grade(w->model, safety) == GRADE_SEEN && !w->broken)
         fail_msg("seed %lu sight %d: false alarm at index %lu", (unsigned long)seed, sight, (unsigned long)safety->index);
-    if (first && !first->seen && !w->broken)
+    if (first && raft_finding_grade(w->model, first) != GRADE_SEEN && !w->broken)
         fail_msg("seed %lu sight %d: an inference is told first", (unsigned long)seed, sight);
     if (w->broken && sight == MARKS && !safety)
         fail_msg("seed %lu: State Machine Safety is broken at an index the model does not see", (unsigned long)seed);

@@ -81,7 +81,7 @@ static void two_answers_to_one_command(void **state)
     assert_string_equal(said(&b->reason[1].says), "is sent the command again");
     const struct raft_finding *found = facts_finding(f, RAFT_EXACTLY_ONCE);
     assert_non_null(found);
-    assert_true(found->seen);
+    assert_true(facts_saw(f, found));
     assert_int_equal(found->first, 2);
     assert_int_equal(found->index, 3);
     assert_int_equal(found->sides, 2);
@@ -121,7 +121,7 @@ static void two_answers_of_which_the_log_says_nothing(void **state)
     answer_once(f, 0, "r2", 6, 0);
     assert_true(break_find(f, RAFT_T23)->likely);
     assert_non_null(facts_finding(f, RAFT_EXACTLY_ONCE));
-    assert_false(facts_finding(f, RAFT_EXACTLY_ONCE)->seen);
+    assert_false(facts_saw(f, facts_finding(f, RAFT_EXACTLY_ONCE)));
 }
 
 /* Index 4: an entry that changes nothing shows that the digest is of nothing else than the state. */
