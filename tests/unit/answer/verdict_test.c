@@ -193,6 +193,7 @@ static void two_nodes_of_one_name(void **state)
     raft_model_step(f->model, &fact);
     fact.process = 2;
     raft_model_step(f->model, &fact);
+    raft_model_finish(f->model);
     assert_says(f, "complete", VERDICT_UNKNOWN, "two running nodes were both named s1");
 }
 
@@ -207,7 +208,8 @@ static void two_clusters_in_doubt(void **state)
     raft_model_step(f->model, &id);
     id.process = 2;
     raft_model_step(f->model, &id);
-    assert_says(f, "complete", VERDICT_UNKNOWN, "unknown; if all these nodes are one cluster: State Machine Safety violated");
+    assert_says(f, "complete", VERDICT_UNKNOWN, "this may be more than one cluster");
+    assert_int_equal(raft_finding_doubts(f->model, raft_finding_first(f->model)), DOUBT_CLUSTER);
 }
 
 static void hostile_text_is_escaped(void **state)

@@ -166,15 +166,6 @@ struct outcome {
     enum raft_unity unity;              /* of the first cluster */
 };
 
-static bool has_finding(const struct raft_model *m, size_t cluster)
-{
-    for (size_t i = 0; i < m->findings; i++) {
-        if (m->finding[i].cluster == cluster)
-            return true;
-    }
-    return false;
-}
-
 /* `contact` has the letters of a sender and a receiver, or is empty. */
 static struct outcome outcome_of(int nodes, const char *scene, const char *contact)
 {
@@ -193,8 +184,9 @@ static struct outcome outcome_of(int nodes, const char *scene, const char *conta
 
     struct outcome found = {r.model->clusters, .unity = r.model->cluster[0].basis.unity};
     for (size_t i = 0; i < r.model->clusters; i++) {
-        found.certain += has_finding(r.model, i) && !raft_basis_doubt(r.model, i);
-        found.possible += has_finding(r.model, i) && raft_basis_doubt(r.model, i);
+        const struct raft_finding *first = raft_cluster_finding(r.model, i);
+        found.certain += first && raft_finding_grade(r.model, first) != GRADE_UNFOUNDED;
+        found.possible += first && raft_finding_grade(r.model, first) == GRADE_UNFOUNDED;
     }
     raft_division_fini(&d);
     raft_groups_fini(&groups);

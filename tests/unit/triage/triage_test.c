@@ -306,7 +306,9 @@ static void a_failure_is_named_by_what_is_certain(void **state)
         {.class = RAFT_T07, .spoils = RAFT_SPOILS_COMMIT, .at.order = 20},
         {.class = RAFT_T22, .spoils = RAFT_SPOILS_TERM, .at.order = 3, .likely = true},
     };
-    const struct raft_model m = {.rule_break = rules, .breaks = 4}, busy = {.rule_break = rules + 3, .breaks = 1};
+    struct raft_cluster cluster = {0};
+    const struct raft_model m = {.cluster = &cluster, .clusters = 1, .rule_break = rules, .breaks = 4};
+    const struct raft_model busy = {.cluster = &cluster, .clusters = 1, .rule_break = rules + 3, .breaks = 1};
     (void)state;
     assert_ptr_equal(triage_rule(&m, true), &rules[2]);
     assert_ptr_equal(triage_rule(&m, false), &rules[0]);
