@@ -20,6 +20,8 @@ struct decider {
     uint64_t followed; /* the latest term whose leader it has heard */
     uint64_t asked;    /* the term of a RequestVote that it has not answered; 0: there is none */
     char asker[RAFT_NODE_NAME];
+    uint64_t adopted;  /* the latest term that was taken for a sign of a request */
+    uint16_t assumed;  /* the state of SITUATION_BEHIND that only this sign has shown */
     bool has_replaced; /* an entry of its log, in this incarnation */
 };
 
@@ -125,6 +127,8 @@ static void candidacy_see(struct scene *c, uint64_t term)
         return;
     const struct log_end end = c->own->stood_with = log_end_of(c->node);
     c->own->stood = term;
+    if (term == c->own->adopted) /* Its own timer has raised the term. */
+        c->step.model->situations.decided[SITUATION_BEHIND] &= (uint16_t)~c->own->assumed;
     situation_meet(c, SITUATION_CAMPAIGN, end.term + 1 < term, end.last > c->node->commit, c->node->snapshot);
     situation_close(c, SITUATION_RESTART);
 }
@@ -358,8 +362,11 @@ static void term_adopt(struct scene *c, uint64_t term)
         if (candidate.own->stood == term)
             asker = candidate;
     }
+    c->own->open[SITUATION_BEHIND] = 0;
     if (asker.node)
         vote_weigh(c, asker.node->id, term, asker.own->stood_with);
+    c->own->adopted = term;
+    c->own->assumed = c->own->open[SITUATION_BEHIND] & (uint16_t)~c->step.model->situations.decided[SITUATION_BEHIND];
     situation_close(c, SITUATION_BEHIND);
 }
 

@@ -128,7 +128,12 @@ static void test_state_shows_a_request_by_the_adopted_term(void **state)
     facts_append(f, 1, false, 2, 1, "a");
     stand(f, 2, 2);
     assert_int_equal(decided(f, SITUATION_BEHIND), 0); /* The candidate may be partitioned. */
-    facts_state(f, 1, RAFT_FACT_TERM, 0, 2);
+    stand(f, 1, 2);
+    assert_int_equal(decided(f, SITUATION_BEHIND), 0);
+    facts_role(f, 1, 2, DRD_FOLLOWER);
+    facts_state(f, 1, RAFT_FACT_TERM, 0, 3);
+    stand(f, 2, 4);
+    facts_state(f, 1, RAFT_FACT_TERM, 0, 4);
     assert_int_not_equal(decided(f, SITUATION_BEHIND), 0);
 }
 
