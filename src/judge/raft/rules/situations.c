@@ -1,5 +1,5 @@
-/* Recognizes the situations of situations.def, in messages or else in the nodes' state, and labels each break with the
- * state in which its node met the situation last. Saved cases depend on the order of a situation's traits. */
+/* Recognizes the situations of raft/situations.def, in messages or else in the nodes' state, and labels each break with
+ * the state in which its node met the situation last. Saved cases depend on the order of a situation's traits. */
 #include <string.h>
 #include <sys/param.h>
 
