@@ -51,4 +51,37 @@ END
 answers 'sh cluster.sh a b' ".verdict.status == \"none\" and $two"
 answers 'sh cluster.sh wrong b' ".verdict.status == \"violated\" and $two"
 answers 'sh cluster.sh a wrong' ".verdict.status == \"violated\" and $two"
+
+# close WAY PAUSE: node 1 leads, and node 2 votes PAUSE microseconds later. Only a pipe or a long pause shows that order.
+cat >close.c <<'END'
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+#define SAY(id, state) dprintf(1, "DRD state id=%d members=1,2 " state "\n", id)
+int main(int argc, char **argv)
+{
+    int way[2];
+    char byte;
+    if (argc < 3 || pipe(way))
+        return 1;
+    const int id = fork() ? 1 : 2;
+    SAY(id, "term=1 role=follower");
+    usleep(100000);
+    if (id == 1) {
+        SAY(id, "term=2 role=candidate vote=1");
+        SAY(id, "term=2 role=leader vote=1");
+        return write(way[1], "x", 1) != 1 || sleep(1);
+    }
+    if (*argv[1] == 'p' && read(way[0], &byte, 1) != 1)
+        return 1;
+    usleep(atoi(argv[2]));
+    SAY(id, "term=1 role=follower");
+    SAY(id, "term=2 role=follower vote=1");
+}
+END
+cc -o close close.c
+rules='[.cause.class // empty, .rule_breaks[].class]'
+answers './close pipe 10' "$rules == [\"T02\"]"
+answers './close file 5000' "$rules == [\"T02\"]"
+answers './close file 10' "$rules == []"
 leave

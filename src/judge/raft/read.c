@@ -9,6 +9,7 @@
 #include "raft/division.h"
 #include "raft/likeness.h"
 #include "raft/lives.h"
+#include "raft/order.h"
 #include "raft/outage.h"
 #include "store/derived.h"
 #include "trace/slow.h"
@@ -40,7 +41,7 @@ struct pass {
     struct datagram {
         uint64_t key;
         uint32_t sender;
-    } datagram[DATAGRAMS]; /* by the key of their contents */
+    } datagram[DATAGRAMS]; /* by the key of their contents, or by their pipe */
 };
 
 static struct raft_observation fact_observe(struct raft_model *model, const struct raft_observer *observer,
@@ -118,9 +119,11 @@ static void pass_bytes(void *context, struct flow_end *end, enum flow_way way, c
 static bool pass_parcel(void *context, const struct flow_parcel *parcel)
 {
     struct pass *pass = context;
-    if (parcel->channel || !parcel->data.data)
-        return !parcel->channel;
-    const uint64_t key = map_key(parcel->data.data, parcel->data.length);
+    if (parcel->channel && !pass->reading->tap.has_pipes)
+        return false;
+    if (!parcel->data.data)
+        return true;
+    const uint64_t key = parcel->channel ?: map_key(parcel->data.data, parcel->data.length);
     struct datagram *d = &pass->datagram[key % DATAGRAMS];
     if (parcel->way == FLOW_SENT)
         *d = (struct datagram){key, parcel->at.process};
@@ -296,6 +299,7 @@ struct raft_model *raft_read(const struct raft_reading *r, struct drd_error *e)
     if (m) {
         raft_likeness_set(evidence.conduct, m);
         raft_unity_set(&division, evidence.bonds, m);
+        raft_order_check(r, m);
     }
     raft_division_fini(&division);
     evidence_fini(&evidence);

@@ -32,6 +32,7 @@ struct raft_tap {
     void (*event)(void *context, const struct trace_event *event); /* after its facts */
     /* Bytes have come over the network from the process `sender`. Their facts follow, if they can be decoded. */
     void (*arrival)(void *context, const struct flow_at *at, uint32_t sender);
+    bool has_pipes; /* Bytes from a pipe arrive too. */
 };
 
 struct raft_reading {

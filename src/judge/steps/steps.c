@@ -495,7 +495,7 @@ static void arrival_see(void *timers, const struct flow_at *at, uint32_t sender)
 
 struct raft_tap steps_tap(struct steps *s)
 {
-    return (struct raft_tap){&s->timers, event_see, arrival_see};
+    return (struct raft_tap){&s->timers, event_see, .arrival = arrival_see};
 }
 
 struct step_state steps_state(const struct steps *s, int node)
