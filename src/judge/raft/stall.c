@@ -574,6 +574,13 @@ static bool is_deleted(const struct search *s)
     return deleted && (!running || (2 * deleted > c->members && !has_leader));
 }
 
+/* Only Raft's rules say when a leader's reign ends: in Zab, a leader raises its term and goes on. A cluster that never
+ * had a leader could not show that it is a Raft. */
+static bool has_unknown_reigns(const struct search *s)
+{
+    return s->model->cluster[s->cluster].basis.likeness == LIKENESS_UNCONFIRMED && s->progress->reigns;
+}
+
 void stall_periods_find(struct stall_periods *out, const struct raft_progress *progress, const struct raft_model *model,
                         uint64_t end)
 {
@@ -581,6 +588,8 @@ void stall_periods_find(struct stall_periods *out, const struct raft_progress *p
     for (size_t i = 0; i < progress->clusters; i++) {
         struct search s = {.model = model, .progress = &progress->cluster[i], .cluster = i, .failure = end, .out = out};
         if (!s.progress->members || (*model->cluster[i].doubt && !has_copied_id(model, i)) || is_deleted(&s))
+            continue;
+        if (has_unknown_reigns(&s))
             continue;
         s.end = stall_cluster_end(progress, model, i, end);
         find_in_cluster(&s);
