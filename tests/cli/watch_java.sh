@@ -82,6 +82,14 @@ for run in global.drd global-file.drd; do
     lacks warning
 done
 
+# Ordinary values are read. A cached hash code and a future are no part of a command.
+for value in date decimal flag hash commit none; do
+    expect 0 "$drd" simulate --watch-state -o $value.drd -- java -cp classes Values $value
+    [ $value = none ] || expect 1 "$drd" explain $value.drd
+done
+expect 0 "$drd" explain none.drd
+says 'e.command is compared only in part'
+
 # Wrong indexes would give a false finding.
 watch hidden.drd shapes.Hidden
 "$drd" explain hidden.drd >out || true

@@ -185,6 +185,66 @@ expect 2 "$drd" explain moods.drd
 has '^CHECKED *3 nodes'
 lacks 'No leader'
 
+# As in Zab, a leader raises its term and goes on. Raft's rules do not say that its reign has ended.
+sed '/^elect(2)$/,$d' inside.py >epochs.py
+cat >>epochs.py <<'END'
+for node in nodes:
+    node.term = 2
+    node.log = []
+for step in range(80):
+    for node in nodes:
+        node.commit_index += 1
+    time.sleep(0.1)
+END
+sed -i 's/self.id, self.term,/self.commit_index, &/; s/= id, 0,/= 0, id, 0,/; s/node.vote(term, 1)/node.vote(term, node.id)/' epochs.py
+expect 0 "$drd" simulate --watch-state -o epochs.drd -- /usr/bin/python3 epochs.py
+expect 2 "$drd" explain epochs.drd
+lacks 'No leader'
+
+# Each argument gives the parts of one node's second entry.
+cat >values.py <<'END'
+import sys, time
+from datetime import date
+from decimal import Decimal
+
+class Node:
+    def __init__(self, id):
+        self.id, self.term, self.voted_for, self.role, self.commit_index, self.log = id, 0, None, "follower", 0, []
+
+    def follow(self):
+        self.term, self.voted_for, self.role = 1, 1, "candidate" if self.id == 1 else "follower"
+
+    def store(self):
+        self.role = "leader" if self.id == 1 else "follower"
+        for parts in dict(key="a", on=False), eval(f"dict({sys.argv[self.id]})"), dict(key="c", on=True):
+            self.log.append({"term": 1, "done": False, **parts})
+
+    def commit(self):
+        self.commit_index = 3
+
+nodes = [Node(1), Node(2), Node(3)]
+for step in Node.follow, Node.store, Node.commit:
+    for node in nodes:
+        step(node)
+        time.sleep(0.1)
+END
+values() {
+    wanted=$1
+    shift
+    rm -f values.drd
+    expect 0 "$drd" simulate --watch-state -o values.drd -- /usr/bin/python3 values.py "$@"
+    expect "$wanted" "$drd" explain values.drd
+}
+values 1 'key=Decimal(2)' 'key=Decimal(2)' 'key=Decimal(9)'
+values 1 'key=[date(2020, 1, 1)]' 'key=[date(2020, 1, 1)]' 'key=[date(2020, 1, 2)]'
+values 1 'key=Decimal(2)' 'key="2"' 'key="9"'
+values 1 'key=open' 'key=2' 'key=9'
+values 1 on=True on=True on=False
+values 0 'key=[Decimal("2.50")]' 'key=[2.5]' 'key=[2.5]'
+says 'e.key is compared only in part'
+values 0 done=False done=False done=True
+says 'e.done is not compared'
+
 # The hook cannot read this log, and must not hide what the nodes print.
 cat >prints.py <<'END'
 import sys, time

@@ -1,6 +1,7 @@
 /* Finds the vote and the commit index by what they do, if no name suggests them. The tests ask where a value appears
  * first. None asks that a rule of Raft holds, because a bug would then hide the right field. */
 #include "guess/samples.h"
+#include "protocol/vote_trial.h"
 
 #define BEHAVIOUR_COST 20
 #define EVIDENCE_LEAST 2 /* elections or commits */
@@ -114,6 +115,17 @@ bool field_changes(const struct samples *s, const struct layout_field *f)
     return false;
 }
 
+bool field_counts_votes(const struct samples *s, const struct layout_field *vote, const struct layout_field *id)
+{
+    struct vote_trial trial = {0};
+    EACH_SAMPLE (s, x) {
+        const int64_t term = of(s, x, layout_find(s->layout, MEANS_TERM)), value = of(s, x, vote);
+        vote_trial_see(&trial, &(struct vote_sample){x->cluster, of(s, x, id), term,
+                                                     .vote = value == MISSING ? VOTE_NO_VALUE : value});
+    }
+    return vote_trial_finish(&trial);
+}
+
 /* A candidate may forget to vote for itself, so the vote of any node counts. The samples may lack the later candidates,
  * so one term confirms a field with the name of an id. */
 bool vote_names_candidates(const struct samples *s, const struct layout_field *vote, const struct layout_field *id)
@@ -139,7 +151,7 @@ bool vote_names_candidates(const struct samples *s, const struct layout_field *v
     }
     map_fini(&highest);
     map_fini(&candidates);
-    return named && (id->cost[MEANS_ID] || 2 * named >= elections);
+    return named && (id->cost[MEANS_ID] || 2 * named >= elections) && !field_counts_votes(s, vote, id);
 }
 
 static bool behaves_like_vote(const struct samples *s, const struct layout_field *vote)

@@ -80,7 +80,8 @@ static void id_learn(const struct learning *l)
         }
     }
     l->out->has_id_0 = l->out->id && l->out->id->kind == FIELD_NUMBER && is_value_of(s, l->out->id, 0);
-    l->out->vote = most || !votes.count ? vote : NULL;
+    const bool is_count = vote && l->out->id && field_counts_votes(s, vote, l->out->id);
+    l->out->vote = (most || !votes.count) && !is_count ? vote : NULL;
 
     /* A node whose peers were not recorded votes for ids that are not known here. */
     struct tally none = {0};

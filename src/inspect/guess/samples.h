@@ -103,6 +103,8 @@ bool field_is_unnamed(const struct layout_field *f);
 /* Takes their meanings from the fields whose values contradict their names. */
 void behaviour_refute(const struct samples *s, struct layout *l);
 bool field_changes(const struct samples *s, const struct layout_field *f);
+/* See protocol/vote_trial.h. */
+bool field_counts_votes(const struct samples *s, const struct layout_field *vote, const struct layout_field *id);
 /* Whether `id` is constant, and votes are the id of their term's first node. Needs merged samples. */
 bool vote_names_candidates(const struct samples *s, const struct layout_field *vote, const struct layout_field *id);
 

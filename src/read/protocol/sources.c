@@ -172,6 +172,9 @@ char *sources_notes(struct store *s)
         fputs("index 0: the program counts its entries from 0, so each index here is 1 higher than its own\n", out);
     if (c.has_lines && lines.has_term_zero)
         fputs("term 0: the program has a leader in term 0, so each term here is 1 higher than its own\n", out);
+    char *omissions = c.has_lines ? state_omissions_load(s) : NULL;
+    fputs(omissions ?: "", out);
+    free(omissions);
     fclose(out);
     return notes;
 }

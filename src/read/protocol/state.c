@@ -14,9 +14,9 @@
 #include "store/watch_setting.h"
 #include "util/alloc.h"
 
-#define VERSION "2." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
-#define FORMER_VERSION "1.3 "          /* A run without bytes keeps its records. */
+#define VERSION "3." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
 #define WARNINGS_FACT "state_warnings"
+#define OMISSIONS_FACT "watch_omissions"
 #define GAP_LINES 3   /* Two threads that print at once spoil two lines, and the next line makes up for those. */
 #define IDS_MOST 2000 /* The model's time grows with the square of the nodes: 12,000 of them take eight seconds. */
 #define TOO_MANY_IDS "the run has more than 2,000 ids; print the node's own id, which never changes"
@@ -354,8 +354,16 @@ static bool places_store(const struct pass *p, struct store *s)
 
 static bool guess_store(const struct pass *p, struct store *s)
 {
-    char *file = p->watch.has_nodes ? watch_guess_file(p->watch.guess) : NULL;
-    const bool is_stored = !file || derived_replace(s, DERIVED_NONE, NULL, 0, WATCH_FILE_FACT, file, NULL);
+    if (!p->watch.has_nodes)
+        return true;
+    char *file = watch_guess_file(p->watch.guess), *omissions;
+    size_t size;
+    FILE *out = xopen_memstream(&omissions, &size);
+    watch_guess_print_omissions(p->watch.guess, "a part of the entries: ", out);
+    fclose(out);
+    const bool is_stored = derived_replace(s, DERIVED_NONE, NULL, 0, WATCH_FILE_FACT, file, NULL) &&
+                           derived_replace(s, DERIVED_NONE, NULL, 0, OMISSIONS_FACT, omissions, NULL);
+    free(omissions);
     free(file);
     return is_stored;
 }
@@ -389,7 +397,8 @@ static bool flags_load(struct store *s, unsigned long *flags)
 {
     char text[TEXT_MAX] = "";
     store_fact(s, STATE_FACT, text, sizeof text);
-    const bool is_final = text_starts(text, FORMER_VERSION) && !store_has(s, STORE_STREAMS);
+    const bool is_former = text_starts(text, "1.3 ") || text_starts(text, "2.3 ");
+    const bool is_final = is_former && !store_has(s, STORE_STREAMS); /* A run without bytes keeps its records. */
     const bool is_read = !derived_is_hidden(s) && (text_starts(text, VERSION) || is_final);
     *flags = is_read ? strtoul(strchr(text, ' '), NULL, 10) : 0;
     return is_read;
@@ -439,6 +448,11 @@ struct state_summary state_summary_load(struct store *s)
 char *state_warnings_load(struct store *s)
 {
     return store_fact_text(s, WARNINGS_FACT);
+}
+
+char *state_omissions_load(struct store *s)
+{
+    return store_fact_text(s, OMISSIONS_FACT);
 }
 
 bool state_is_printed_at(struct store *s, uint32_t process, uint64_t sequence)

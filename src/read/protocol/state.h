@@ -32,7 +32,8 @@ struct state_summary {
 };
 
 struct state_summary state_summary_load(struct store *s);
-char *state_warnings_load(struct store *s); /* one line for each node with bad lines; to be freed */
+char *state_warnings_load(struct store *s);  /* one line for each node with bad lines; to be freed */
+char *state_omissions_load(struct store *s); /* the same for each part of the commands that was not fully compared */
 /* Whether this event writes a state line, or its end. */
 bool state_is_printed_at(struct store *s, uint32_t process, uint64_t sequence);
 

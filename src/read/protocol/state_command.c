@@ -57,9 +57,10 @@ static uint64_t group_digest(const char **at, char close, unsigned depth)
 void state_command_describe(struct raft_entry *entry, const char *text, size_t length)
 {
     assert(!text[length]);
-    entry_content(entry, 'c', text, length);
+    const size_t known = strcspn(text, STATE_COMMAND_UNKNOWN);
+    entry_content(entry, 'c', text, text[known] ? known : length);
     const char *brace = strchr(text, '{');
-    if (state_command_has_address(text))
+    if (text[known] || state_command_has_address(text))
         entry->digest = 0;
     else if (brace && strstr(brace, SEPARATOR))
         entry->digest = group_digest(&text, '\0', 0);

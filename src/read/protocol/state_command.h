@@ -5,10 +5,12 @@
 
 #include "protocol/protocol.h"
 
+#define STATE_COMMAND_UNKNOWN "\x1a" /* in a text from a hook: it cannot be compared */
+
 /* Whether the text has Python's default for an object, "<module.Class object at 0x7f...>", which shows no content. */
 bool state_command_has_address(const char *text);
 /* Sets the type, the text and the digest of the entry. The digest ignores the order of the members in "{a, b}", and is
- * 0 if the text has an address. */
+ * 0 if the text has an address or is unknown. */
 void state_command_describe(struct raft_entry *entry, const char *text, size_t length);
 
 #endif

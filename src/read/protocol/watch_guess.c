@@ -3,12 +3,14 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "protocol/vote_trial.h"
+#include "protocol/watch_command.h"
 #include "store/own_probes.h"
 #include "util/alloc.h"
 #include "util/map.h"
 #include "util/text.h"
 
-#define CANDIDATES_MOST 32 /* of one field, or of a command's parts */
+#define CANDIDATES_MOST 32 /* of one field */
 
 enum field { ID, TERM, VOTE, ROLE, COMMIT, MEMBERS, FIELDS };
 
@@ -22,8 +24,7 @@ struct candidate {
     bool has_changed;  /* an id at any time, or members after the first election */
     bool has_risen;    /* a term or a commit index */
     bool has_led, has_stood;
-    struct map own_ids;    /* of a vote: the names of the ids that it has equalled */
-    size_t equal, unequal; /* of a command's part: the entries that two objects had */
+    struct map own_ids; /* of a vote: the names of the ids that it has equalled */
 };
 
 struct candidates {
@@ -39,27 +40,23 @@ struct object {
     bool is_node;
 };
 
-/* The first copy of an entry. */
-struct first_copy {
-    const struct object *holder;
-    json_t *parts; /* NULL: it has been compared */
-};
-
 struct watch_guess {
     bool is_given, is_finished;
     bool has_elected;
     bool has_entry;    /* Some log has held more than a placeholder. */
     bool has_lost_log; /* The log is the wrong list, or a hook stopped reading it and may have given wrong indexes. */
-    struct candidates field[FIELDS], parts;
+    struct candidates field[FIELDS];
+    struct watch_commands commands;
     struct object **object;
     size_t objects;
     struct map by_key;
-    struct map copies; /* by index and term */
+    json_t *elections; /* the lines that change a term, a vote or a role */
 };
 
 struct watch_guess *watch_guess_create(bool is_given)
 {
-    return xmemdup(&(struct watch_guess){.is_given = is_given}, sizeof(struct watch_guess));
+    const struct watch_guess g = {.is_given = is_given, .commands = {is_given}, .elections = json_array()};
+    return xmemdup(&g, sizeof g);
 }
 
 static void candidates_fini(struct candidates *all)
@@ -78,16 +75,12 @@ void watch_guess_destroy(struct watch_guess *g)
         return;
     for (enum field f = 0; f < FIELDS; f++)
         candidates_fini(&g->field[f]);
-    candidates_fini(&g->parts);
+    watch_commands_fini(&g->commands);
     for (size_t i = 0; i < g->objects; i++) {
         json_decref(g->object[i]->latest);
         free(g->object[i]->file);
     }
-    for (size_t i = 0; i < g->copies.capacity; i++) {
-        const struct first_copy *copy = g->copies.slot[i].value;
-        json_decref(copy ? copy->parts : NULL);
-    }
-    map_free(&g->copies);
+    json_decref(g->elections);
     map_free(&g->by_key);
     free(g->object);
     free(g);
@@ -176,34 +169,14 @@ static void value_see(struct watch_guess *g, enum field field, struct candidate 
     }
 }
 
-static void parts_compare(struct watch_guess *g, const json_t *one, const json_t *other)
+static bool changes_election(const json_t *before, const json_t *line)
 {
-    for (struct candidate *part = g->parts.item; part < g->parts.item + g->parts.count; part++) {
-        const json_t *a = json_object_get(one, part->name), *b = json_object_get(other, part->name);
-        part->equal += json_equal(a, b);
-        part->unequal += (a || b) && !json_equal(a, b);
+    for (enum field field = TERM; field <= ROLE; field++) {
+        const json_t *now = json_object_get(line, field_keys[field]);
+        if (now && !json_equal(json_object_get(before, field_keys[field]), now))
+            return true;
     }
-}
-
-static void entry_see(struct watch_guess *g, const struct object *o, json_int_t index, const json_t *entry)
-{
-    const char *name;
-    json_t *value, *parts = json_array_get(entry, 1);
-    const json_int_t term = json_integer_value(json_array_get(entry, 0));
-    json_object_foreach(parts, name, value) candidate_find(&g->parts, name);
-    g->has_entry |= term > 0 || index > 1;
-    if (term <= 0) /* All logs may begin with the same placeholder. */
-        return;
-
-    const uint64_t key = map_pair_key((uint64_t)index, (uint64_t)term);
-    struct first_copy *first = map_get(&g->copies, key);
-    if (!first) {
-        map_put(&g->copies, key, xmemdup(&(struct first_copy){o, json_incref(parts)}, sizeof *first));
-    } else if (first->parts && first->holder != o) {
-        parts_compare(g, first->parts, parts);
-        json_decref(first->parts);
-        first->parts = NULL;
-    }
+    return false;
 }
 
 void watch_guess_see(struct watch_guess *g, uint32_t process, json_t *line)
@@ -233,8 +206,13 @@ void watch_guess_see(struct watch_guess *g, uint32_t process, json_t *line)
     const json_t *log = json_object_get(line, "log");
     g->has_lost_log |= !log && json_object_get(o->latest, "log");
     const uint64_t first = (uint64_t)json_integer_value(json_object_get(line, "first"));
-    for (size_t i = 0; i < json_array_size(log); i++)
-        entry_see(g, o, (json_int_t)(first + i), json_array_get(log, i));
+    for (size_t i = 0; i < json_array_size(log); i++) {
+        const json_t *entry = json_array_get(log, i);
+        g->has_entry |= json_integer_value(json_array_get(entry, 0)) > 0 || (int64_t)(first + i) > 1;
+        watch_commands_see(&g->commands, watch_object_key(process, line), first + i, entry);
+    }
+    if (changes_election(o->latest, line))
+        json_array_append(g->elections, line);
 
     const char *file = json_string_value(json_object_get(line, "file"));
     if (file) {
@@ -301,6 +279,31 @@ static enum pair_evidence pair_evidence_of(const struct candidates *ids, size_t 
     return NO_VOTE;
 }
 
+static int64_t id_number(const json_t *value)
+{
+    if (!id_key(value))
+        return VOTE_NO_VALUE;
+    char *end;
+    const char *text = json_string_value(value);
+    const int64_t number = text ? strtoll(text, &end, 10) : json_integer_value(value);
+    return text && *end ? (int64_t)id_key(value) : number;
+}
+
+static bool counts_votes(const struct watch_guess *g, const struct candidate *id, const struct candidate *vote)
+{
+    struct vote_trial trial = {0};
+    for (size_t i = 0; i < json_array_size(g->elections); i++) {
+        const json_t *line = json_array_get(g->elections, i), *role = chosen_value(g, line, ROLE);
+        const struct vote_sample now = {.id = id_number(value_of(line, ID, id)),
+                                        .term = json_integer_value(chosen_value(g, line, TERM)),
+                                        .vote = id_number(value_of(line, VOTE, vote)),
+                                        .has_candidacy = is_text(role, "candidate") || is_text(role, "leader")};
+        if (value_of(line, VOTE, vote))
+            vote_trial_see(&trial, &now);
+    }
+    return vote_trial_finish(&trial);
+}
+
 static void id_and_vote_choose(struct watch_guess *g)
 {
     struct candidates *ids = &g->field[ID], *votes = &g->field[VOTE];
@@ -310,7 +313,7 @@ static void id_and_vote_choose(struct watch_guess *g)
             continue;
         ids->chosen = ids->chosen ?: &ids->item[id];
         for (const struct candidate *vote = votes->item; vote < votes->item + votes->count; vote++) {
-            if (pair_evidence_of(ids, id, vote) <= best)
+            if (pair_evidence_of(ids, id, vote) <= best || counts_votes(g, &ids->item[id], vote))
                 continue;
             best = pair_evidence_of(ids, id, vote);
             ids->chosen = &ids->item[id];
@@ -425,41 +428,20 @@ bool watch_guess_finish(struct watch_guess *g)
 
 /* ---- the chosen fields ---- */
 
-/* A client's socket or a local time differs between the nodes in most entries. A bug changes only some entries. */
-static bool is_compared(const struct watch_guess *g, const struct candidate *part)
-{
-    return g->is_given || part->unequal <= part->equal;
-}
-
 bool watch_guess_reads_log(const struct watch_guess *g)
 {
-    return (g->copies.count || g->parts.count) && !g->has_lost_log;
+    return (g->commands.copies.count || g->commands.parts) && !g->has_lost_log;
 }
 
 bool watch_guess_reads_commands(const struct watch_guess *g)
 {
-    for (size_t i = 0; i < g->parts.count; i++) {
-        if (is_compared(g, &g->parts.item[i]))
-            return true;
-    }
-    return false;
+    return watch_commands_are_read(&g->commands);
 }
 
-static json_t *entry_apply(const struct watch_guess *g, const json_t *entry)
+void watch_guess_print_omissions(const struct watch_guess *g, const char *prefix, FILE *out)
 {
-    struct buffer text = {0};
-    for (const struct candidate *part = g->parts.item; part < g->parts.item + g->parts.count; part++) {
-        const json_t *value = is_compared(g, part) ? json_object_get(json_array_get(entry, 1), part->name) : NULL;
-        if (!json_string_length(value))
-            continue;
-        if (text.length)
-            buffer_add(&text, " ", 1);
-        buffer_add(&text, json_string_value(value), json_string_length(value));
-    }
-    const json_int_t term = json_integer_value(json_array_get(entry, 0));
-    json_t *applied = json_pack("[Is%]", term, text.data ? (const char *)text.data : "", text.length);
-    free(text.data);
-    return applied;
+    if (!g->has_lost_log)
+        watch_commands_print_omissions(&g->commands, prefix, out);
 }
 
 static void log_apply(const struct watch_guess *g, const json_t *line, json_t *out)
@@ -469,10 +451,11 @@ static void log_apply(const struct watch_guess *g, const json_t *line, json_t *o
         return;
 
     json_t *entries = json_array();
+    const json_int_t first = json_integer_value(json_object_get(line, "first"));
     for (size_t i = 0; i < json_array_size(log); i++)
-        json_array_append_new(entries, entry_apply(g, json_array_get(log, i)));
+        json_array_append_new(entries, watch_commands_apply(&g->commands, (uint64_t)first + i, json_array_get(log, i)));
     json_object_set_new(out, "log", entries);
-    json_object_set_new(out, "first", json_integer(json_integer_value(json_object_get(line, "first"))));
+    json_object_set_new(out, "first", json_integer(first));
     if (json_object_get(line, "snapshot"))
         json_object_set(out, "snapshot", json_object_get(line, "snapshot"));
 }
@@ -521,23 +504,6 @@ static void lines_print(const char *keyword, const char *lines, const char *more
     free(copy);
 }
 
-/* What follows the term in the line `entry`; to be freed. */
-static char *command_text(const struct watch_guess *g)
-{
-    char *list = xstrdup("");
-    size_t count = 0;
-    for (const struct candidate *part = g->parts.item; part < g->parts.item + g->parts.count; part++) {
-        if (!is_compared(g, part))
-            continue;
-        char *longer = xasprintf("%s%s%s", list, count++ ? ", " : "", part->name);
-        free(list);
-        list = longer;
-    }
-    char *text = count > 1 ? xasprintf(", join(%s)", list) : xasprintf("%s%s", count ? ", " : "", list);
-    free(list);
-    return text;
-}
-
 /* A node knows the lines for its log only after it has had an entry. */
 static const char *fixed_lines(const struct watch_guess *g)
 {
@@ -570,15 +536,12 @@ char *watch_guess_file(const struct watch_guess *g)
             fprintf(out, "    # WRITE THIS LINE: %s %s\n", field_keys[field], examples[field]);
     }
 
-    char *command = command_text(g);
+    char *command = watch_commands_text(&g->commands);
     if (log_lines && strstr(log_lines, "entry ") && !g->has_lost_log)
         lines_print("", log_lines, command, out);
     else
         fputs("    # WRITE THESE LINES: log LIST, FIRST\n    #                    entry i, e.term, e.command\n", out);
-    for (const struct candidate *part = g->parts.item; part < g->parts.item + g->parts.count; part++) {
-        if (!is_compared(g, part))
-            fprintf(out, "    # %s is not compared: it differs between the nodes in most entries\n", part->name);
-    }
+    watch_guess_print_omissions(g, "    # ", out);
     free(command);
     free(fixed);
     fclose(out);

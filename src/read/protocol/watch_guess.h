@@ -23,6 +23,8 @@ json_t *watch_guess_apply(const struct watch_guess *g, uint32_t process, const j
 bool watch_guess_has_idle_log(const struct watch_guess *g); /* The guessed list is not the log. */
 bool watch_guess_reads_log(const struct watch_guess *g);    /* It has seen an entry, and kept the log. */
 bool watch_guess_reads_commands(const struct watch_guess *g);
+/* Prints one line for each part of the entries that may hide a difference. */
+void watch_guess_print_omissions(const struct watch_guess *g, const char *prefix, FILE *out);
 /* The choice as a probe file; to be freed. */
 char *watch_guess_file(const struct watch_guess *g);
 /* The name of the nodes' class in such a file. */

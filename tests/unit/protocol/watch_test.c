@@ -3,8 +3,11 @@
 #include <stdlib.h>
 
 #include "lib/check.h"
+#include "protocol/state_command.h"
+#include "protocol/watch_command.h"
 #include "protocol/watch_guess.h"
 #include "protocol/watch_steps.h"
+#include "protocol/watch_value.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -132,6 +135,29 @@ static void ids_and_votes(void **state)
         LINES("id         id", "WRITE THIS LINE: vote"), LINES("votes"));
 }
 
+#define VOTER(id) #id ".0 0 'id':{'id':" #id "},'term':{'t':0},'vote':{'v':0},'role':{'r':'follower'}"
+#define TURN(id, term, vote, role) #id ".0 1 'term':{'t':" #term "},'vote':{'v':" #vote "},'role':{'r':'" #role "'}"
+#define VOTERS VOTER(1), VOTER(2), VOTER(3)
+
+static void counts_of_votes(void **state)
+{
+    (void)state;
+    const char *const *is_count = LINES("WRITE THIS LINE: vote"), *const *is_vote = LINES("vote       v");
+    guess_check(LINES(VOTERS, TURN(1, 1, 1, candidate), TURN(2, 1, 0, follower), TURN(1, 1, 2, leader)), is_count,
+                is_vote);
+    guess_check(LINES(VOTERS, TURN(2, 1, 1, candidate), TURN(2, 1, 2, leader)), is_count, is_vote);
+    guess_check(LINES(VOTERS, TURN(1, 1, 1, candidate), TURN(2, 1, 1, candidate), TURN(3, 1, 1, candidate),
+                      TURN(1, 2, 1, candidate), TURN(1, 2, 2, leader)),
+                is_count, is_vote);
+
+    /* A candidate and a follower vote twice. */
+    guess_check(LINES(VOTERS, TURN(1, 1, 1, candidate), TURN(2, 1, 2, candidate), TURN(1, 1, 2, candidate)), is_vote,
+                is_count);
+    guess_check(LINES(VOTERS, TURN(1, 1, 1, candidate), TURN(2, 1, 2, candidate), TURN(3, 1, 1, follower),
+                      TURN(3, 1, 2, follower)),
+                is_vote, is_count);
+}
+
 static void roles_and_members(void **state)
 {
     (void)state;
@@ -167,6 +193,42 @@ static void commands(void **state)
                       "2.0 0 'id':{'id':2},'term':{'t':1},'first':1,'log':[[1,{'k':'a','v':'1','s':''}],"
                       "[1,{'k':'b','v':'9','s':''}],[1,{'k':'c','v':'3','s':''}]]"),
                 LINES("entry      i, e.term, join(k, v)\n", "# s is not compared"), LINES("WRITE THESE"));
+}
+
+/* Each node holds one copy of an entry. */
+static void copies_check(const char *const *copy, const char *const *expected)
+{
+    struct watch_commands all = {.is_given = true};
+    json_t *entries = json_array();
+    for (size_t i = 0; copy[i]; i++) {
+        json_array_append_new(entries, json_pack("[i{ss}]", 1, "c", copy[i]));
+        watch_commands_see(&all, i, 1, json_array_get(entries, i));
+    }
+    for (size_t i = 0; copy[i]; i++) {
+        json_t *applied = watch_commands_apply(&all, 1, json_array_get(entries, i));
+        assert_string_equal(json_string_value(json_array_get(applied, 1)), expected[i]);
+        json_decref(applied);
+    }
+    json_decref(entries);
+    watch_commands_fini(&all);
+}
+
+static void marked_values(void **state)
+{
+    (void)state;
+    assert_true(watch_values_may_be_equal("[a, \1\2, z]", "[a, [1, 2], z]", false));
+    assert_true(watch_values_may_be_equal("[a, 7]", "[a, \1x\2]", false));
+    assert_true(watch_values_may_be_equal("\1x\2", "\1y\2", true));
+    assert_false(watch_values_may_be_equal("\1x\2", "\1y\2", false));
+    assert_false(watch_values_may_be_equal("[\1\2, a, \1\2]", "[\1\2, b, \1\2]", false));
+    assert_false(watch_values_may_be_equal("[\1\2, a]", "[None, b]", false));
+
+    /* An unread value takes the text of the only copy that it may equal, and is unknown beside two such copies. */
+    copies_check(LINES("a \1\2", "a 1", "b 1"), LINES("a 1", "a 1", "b 1"));
+    copies_check(LINES("\1\2", "1", "2"), LINES("?" STATE_COMMAND_UNKNOWN, "1", "2"));
+    copies_check(LINES("\1x\2 \1\2", "\1x\2 None", "\1y\2 None"), LINES("x None", "x None", "y None"));
+    /* An encoding has rounded a date. */
+    copies_check(LINES("a \1x.y\2", "a \1x\2", "b \1x\2"), LINES("a ?", "a ?", "b ?"));
 }
 
 #define START "1.0 0 'id':{'id':1},'term':{'t':1},'wrote':['log'],'at':'x',"
@@ -240,7 +302,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ids_and_votes), cmocka_unit_test(roles_and_members), cmocka_unit_test(idle_log),
         cmocka_unit_test(commands),      cmocka_unit_test(joined_writes),     cmocka_unit_test(truncations),
-        cmocka_unit_test(restarts),      cmocka_unit_test(unseen_writes),
+        cmocka_unit_test(restarts),      cmocka_unit_test(unseen_writes),     cmocka_unit_test(counts_of_votes),
+        cmocka_unit_test(marked_values),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

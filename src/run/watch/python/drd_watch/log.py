@@ -65,7 +65,8 @@ class Log:
 
     def describe(self, shape: Shape, node: Any, entry: Any, index: int) -> Entry:
         term_line, *command = shape.entry[1:]
-        term, parts = None, {}
+        term = None
+        parts: dict[str, Any] = {}
         if term_line.number:
             try:
                 term = number_of(term_line.read(node, entry, index))
@@ -78,7 +79,10 @@ class Log:
             for text, kind, value in parts_of(entry):
                 if kind == "term" and term is None:
                     term = number_of(value)
-                elif kind != "index" and type(value) is not bool:
+                elif type(value) is bool:
+                    if kind != "commit":
+                        parts[text] = [text_of(value)]  # DRD decides whether this flag belongs to the command.
+                elif kind != "index":
                     parts[text] = text_of(value)
         if term is None and not is_placeholder(entry):
             raise Unknown("an entry's term is not a number")

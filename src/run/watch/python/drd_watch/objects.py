@@ -22,6 +22,10 @@ COLLECTIONS = (list, tuple, deque, set, frozenset)
 SCALARS = (int, float, str, bytes, bytearray, type(None))
 MAX_TEXT = 80
 MAX_DEPTH = 6  # ends the cycles in a command
+MARK, MARK_END = "\u0100", "\u0101"  # around a value without a certain text; see docs/dev/watch.md
+UNREAD = MARK + MARK_END
+# The classes of these modules are values, and `str` shows them whole.
+VALUE_MODULES = ("datetime", "decimal", "fractions", "ipaddress", "pathlib", "uuid", "zoneinfo")
 
 get_attribute = object.__getattribute__  # ignores the class's own __getattribute__ and __getattr__
 address = object.__hash__  # Like `id`, but it calls no audit hook.
@@ -125,7 +129,7 @@ def id_of(value: Any) -> int | str | None:
     if is_a(value, (str, bytes)):
         return text_of(value).replace(" ", "_") or None
     if is_a(value, (tuple, list)):
-        return ":".join(map(text_of, items_of(value))).replace(" ", "_") or None
+        return ":".join(map(text_of, items_of(value))).translate({32: "_", 1: None, 2: None}) or None
     fields = fields_of(value) if is_a(value, dict) or layout_of(value).is_program else {}
     if type(value).__name__ == "UUID":
         return "%032x" % fields["int"]
@@ -142,6 +146,13 @@ def role_of(value: Any) -> str | None:
     return names.role_in(str.__str__(value) if is_a(value, str) else type(value).__name__)
 
 
+def is_standard_value(value: Any) -> bool:
+    """A subclass or a time zone of the program would run its code."""
+    module = type(value).__module__.partition(".")[0]
+    zone = getattr(value, "tzinfo", None) if module == "datetime" else None
+    return type(value) in (complex, range) or module in VALUE_MODULES and (zone is None or is_standard_value(zone))
+
+
 def content_of(value: Any, depth: int) -> str:
     """Ignores the differences that sending a value can cause, as between a tuple and a list, or an object and a dict.
 
@@ -156,19 +167,29 @@ def content_of(value: Any, depth: int) -> str:
     if is_a(value, (int, float)):
         return int.__repr__(value) if is_a(value, int) else float.__repr__(value)
     if depth == MAX_DEPTH:
-        return "..."
+        return UNREAD
     layout = layout_of(value)
     if layout.is_enum:
         return content_of(field(value, "_value_"), depth + 1)
+    if (not layout.is_program or cls.__name__ == "UUID") and is_standard_value(value):
+        return MARK + content_of(str(value), depth) + MARK_END
     if is_a(value, COLLECTIONS) or type(value).__name__.startswith("Repeated") and "google" in type(value).__module__:
         items = [content_of(item, depth + 1) for item in (items_of(value) if is_a(value, COLLECTIONS) else value)]
         return "[%s]" % ", ".join(sorted(items) if is_a(value, (set, frozenset)) else items)
     if not is_a(value, dict) and not layout.is_program and not layout.is_protobuf:
-        return "?"  # such as a socket, a future or a function
+        return UNREAD  # such as a socket, a future or a function
     pairs = list(dict.items(value) if is_a(value, dict) else fields_of(value).items())
     return "{%s}" % ", ".join(sorted(content_of(k, depth + 1) + ": " + content_of(v, depth + 1) for k, v in pairs))
 
 
+def escaped(content: str) -> bytes:
+    return bytes(escape_encode(content.encode("latin-1"))[0])
+
+
 def text_of(value: object) -> str:
-    text = escape_encode(content_of(value, 0).encode("latin-1"))[0]
+    content = content_of(value, 0)
+    if MARK in content:
+        text = b"\1".join(b"\2".join(map(escaped, piece.split(MARK_END))) for piece in content.split(MARK))
+        return (text if len(text) <= MAX_TEXT else text[: MAX_TEXT - 10] + b"\1%08x\2" % crc32(text)).decode()
+    text = escaped(content)
     return (text if len(text) <= MAX_TEXT else text[: MAX_TEXT - 9] + b"#%08x" % crc32(text)).decode()

@@ -1,6 +1,7 @@
 package drd.watch;
 
 import java.lang.reflect.Field;
+import java.util.Collections;
 
 /** An entry of a log, as the hook has last seen it. */
 final class Entry {
@@ -27,24 +28,26 @@ final class Entry {
         if (description.isGuess) {
             addFields(parts, scope.element);
         } else if (line.values.size() > 2) {
-            addPart(parts, "command", line.value(2, scope));
+            addPart(parts, "command", Plain.part(line.value(2, scope)));
         }
         return new Entry(scope.element, index, term, parts.toString());
     }
 
     private static void addFields(StringBuilder parts, Object object) {
-        for (Field field : Plain.contentOf(object.getClass())) {
+        for (Field field : Plain.fieldsOf(object.getClass())) {
             String name = field.getName();
             boolean isFlag = field.getType() == boolean.class || field.getType().getName().endsWith("Boolean");
-            if (!isFlag && !Names.isEntryTerm(name) && !Names.isEntryIndex(name) && !Names.isProgress(name)) {
-                addPart(parts, "e." + name, Fields.read(field, object));
+            if (!Names.isEntryTerm(name) && !Names.isEntryIndex(name)) {
+                String text = Plain.part(Plain.read(field, object));
+                boolean isDoubted = isFlag || Names.isLocal(name) || Names.isProgress(name);
+                addPart(parts, "e." + name, isDoubted ? Collections.singletonList(text) : text);
             }
         }
     }
 
     private static void addPart(StringBuilder parts, String name, Object value) {
         Output.value(parts.append(parts.length() == 0 ? "" : ", "), name).append(": ");
-        Output.value(parts, Plain.part(value));
+        Output.value(parts, value);
     }
 
     boolean isLike(Entry other) {

@@ -230,7 +230,7 @@ final class Expression {
         }
         List<String> parts = new ArrayList<>();
         for (Expression operand : operands) {
-            parts.add(Plain.text(operand.value(scope)));
+            parts.add(Plain.markedText(operand.value(scope)));
         }
         return String.join(" ", parts);
     }

@@ -228,10 +228,15 @@ public final class Names {
         return has(name, " state status count votes replicas ");
     }
 
-    /** A field that a class computes from its other fields. */
+    /** A field that generated code computes from the other fields. */
     static boolean isCache(String name) {
-        return has(name, " memoized cached ") || isIn(name, " hash hashCode unknownFields __isset_bitfield ") ||
+        return has(name, " memoized cached ") || isIn(name, " unknownFields __isset_bitfield ") ||
             name.startsWith("bitField");
+    }
+
+    /** A class may keep its hash code in such a field. */
+    static boolean isHash(String name) {
+        return isIn(name, " hash hashCode ");
     }
 
     /** A field whose object is another node, or a message. */

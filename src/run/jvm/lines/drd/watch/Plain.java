@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,8 +21,11 @@ import java.util.Set;
 final class Plain {
     private static final int LONGEST = 80, HASH_LENGTH = 17;
     private static final int DEEPEST = 6; // This also ends cycles.
-    private static final String WITH_OWN_TEXT = " Boolean Character StringBuilder BigInteger BigDecimal UUID URI ";
-    private static final Map<Class<?>, List<Field>> contents = new HashMap<>();
+    private static final String WITH_OWN_TEXT = " Boolean Character StringBuilder StringBuffer BigInteger UUID URI ";
+    private static final String WITH_MARKED_TEXT = " BigDecimal Currency Locale File UnixPath URL BitSet Pattern ";
+    /** These enclose a value without a certain text (docs/dev/watch.md). Unicode keeps them out of real texts. */
+    private static final String MARK = "\ufdd0", MARK_END = "\ufdd1", UNREAD = MARK + MARK_END;
+    private static final Map<Class<?>, List<Field>> fields = new HashMap<>(), contents = new HashMap<>();
 
     private Plain() {}
 
@@ -31,33 +35,42 @@ final class Plain {
         if (value == null || value instanceof Long) {
             return value;
         }
-        List<Field> fields = value instanceof Enum ? null : contentOf(value.getClass());
-        if (fields != null && fields.size() == 1) {
-            Object inner = Containers.unbox(Fields.read(fields.get(0), value), null);
+        List<Field> content = value instanceof Enum ? null : contentOf(value.getClass());
+        if (content != null && content.size() == 1) {
+            Object inner = Containers.unbox(Fields.read(content.get(0), value), null);
             value = inner instanceof Long || inner instanceof String ? inner : value;
         }
         if (value instanceof Long) {
             return value;
         }
-        String text = part(value);
+        String text = shortened(text(value));
         return text.isEmpty() ? null : text;
     }
 
     /** A text of at most 80 bytes. */
     static String part(Object value) {
-        String text = text(value);
+        return shortened(markedText(value)).replace(MARK, "\1").replace(MARK_END, "\2");
+    }
+
+    private static String shortened(String text) {
         if (text.length() <= LONGEST) {
             return text;
         }
-        long hash = 0xcbf29ce484222325L; // FNV-1a
-        for (int at = 0; at < text.length(); at++) {
-            hash = (hash ^ text.charAt(at)) * 0x100000001b3L;
+        long hash = 0xcbf29ce484222325L;                             // FNV-1a
+        for (char letter : text.replace(UNREAD, "").toCharArray()) { // A follower has null for the leader's future.
+            hash = (hash ^ letter) * 0x100000001b3L;
         }
-        return text.substring(0, LONGEST - HASH_LENGTH) + "#" + Long.toHexString(hash);
+        String end =
+            text.contains(MARK) ? MARK + Long.toHexString(hash >>> 4) + MARK_END : "#" + Long.toHexString(hash);
+        return text.substring(0, LONGEST - HASH_LENGTH) + end;
     }
 
     /** A text in ASCII. */
     static String text(Object value) {
+        return markedText(value).replace(MARK, "").replace(MARK_END, "");
+    }
+
+    static String markedText(Object value) {
         return text(value, new ArrayList<Object>());
     }
 
@@ -76,7 +89,7 @@ final class Plain {
             }
         }
         if (enclosing.size() == DEEPEST) {
-            return "";
+            return UNREAD;
         }
         enclosing.add(value);
         Object container = Containers.readable(value, null);
@@ -87,7 +100,8 @@ final class Plain {
 
     private static String simpleText(Object value) {
         if (value instanceof String) {
-            return bytesText(((String) value).getBytes(StandardCharsets.UTF_8));
+            String text = (String) value;
+            return text.contains(MARK) ? text : bytesText(text.getBytes(StandardCharsets.UTF_8));
         }
         if (value instanceof byte[]) {
             return bytesText((byte[]) value);
@@ -109,8 +123,14 @@ final class Plain {
 
     private static String jdkText(Object value) {
         Class<?> type = value.getClass();
-        if (Names.isIn(Fields.simpleName(type), WITH_OWN_TEXT) || type.getName().startsWith("java.time.")) {
+        if (Names.isIn(Fields.simpleName(type), WITH_OWN_TEXT)) {
             return text(value.toString());
+        }
+        if (Names.isIn(Fields.simpleName(type), WITH_MARKED_TEXT) || type.getName().startsWith("java.time.")) {
+            return MARK + text(value.toString()) + MARK_END;
+        }
+        if (value instanceof Date) { // Its own text has no milliseconds, and depends on the time zone.
+            return MARK + ((Date) value).getTime() + MARK_END;
         }
         if (value instanceof InetSocketAddress) {
             InetSocketAddress address = (InetSocketAddress) value;
@@ -169,28 +189,61 @@ final class Plain {
         return parts.isEmpty() ? "" : "[" + String.join(", ", parts) + "]";
     }
 
-    /** Other objects of the JDK, such as futures and sockets, belong to one node. So do lambdas. */
+    /** Other objects of the JDK, such as futures and sockets, are not read. Nor are lambdas. */
     private static String objectText(Object value, List<Object> enclosing) {
         Class<?> type = value.getClass();
         if (Fields.isJdk(type) || type.isSynthetic()) {
-            return "";
+            return UNREAD;
         }
         List<String> parts = new ArrayList<>();
-        for (Field field : contentOf(type)) {
-            parts.add(text(Fields.read(field, value), enclosing));
+        for (Field field : fieldsOf(type)) {
+            parts.add(text(read(field, value), enclosing));
         }
         return Fields.simpleName(type) + "(" + String.join(", ", parts) + ")";
     }
 
+    /** A field with a name such as `result` may change after the entry was sent, unless it is final or holds a text. */
+    static Object read(Field field, Object holder) {
+        Object value = Fields.read(field, holder);
+        boolean isText = value instanceof String || value instanceof byte[];
+        boolean isFixed = Modifier.isFinal(field.getModifiers()) && field.getType().isPrimitive();
+        return isText || isFixed || !Names.isLocal(field.getName()) ? value : UNREAD;
+    }
+
+    private static boolean cachesHashCode(Field field) {
+        if (!Names.isHash(field.getName()) || field.getType() != int.class &&field.getType() != Integer.class) {
+            return false;
+        }
+        try {
+            return field.getDeclaringClass().getMethod("hashCode").getDeclaringClass() != Object.class;
+        } catch (NoSuchMethodException | LinkageError e) {
+            return true;
+        }
+    }
+
     /** The fields that make up an object's value. */
+    static List<Field> fieldsOf(Class<?> type) {
+        List<Field> all = fields.get(type);
+        if (all == null) {
+            all = new ArrayList<>();
+            for (Field field : Fields.of(type)) {
+                boolean isOfValue = (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0;
+                if (isOfValue && !field.isSynthetic() && !Names.isCache(field.getName()) && !cachesHashCode(field)) {
+                    all.add(field);
+                }
+            }
+            fields.put(type, all);
+        }
+        return all;
+    }
+
+    /** Those of them that may be an id, a term or an index. */
     static List<Field> contentOf(Class<?> type) {
         List<Field> content = contents.get(type);
         if (content == null) {
             content = new ArrayList<>();
-            for (Field field : Fields.of(type)) {
-                boolean isOfValue = (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0;
-                if (isOfValue && !field.isSynthetic() && !Names.isCache(field.getName()) &&
-                    !Names.isLocal(field.getName())) {
+            for (Field field : fieldsOf(type)) {
+                if (!Names.isLocal(field.getName()) && !Names.isHash(field.getName())) {
                     content.add(field);
                 }
             }
