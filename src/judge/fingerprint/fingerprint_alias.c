@@ -46,11 +46,28 @@ const struct raft_break *fingerprint_old_rule(const struct raft_model *m, bool h
     first = NULL;
     for (size_t i = 0; i < m->breaks; i++) {
         const struct raft_break *b = &m->rule_break[i];
-        bool counts = !b->likely && !is_later(b) && (!harmful || b->spoils != RAFT_SPOILS_NOTHING);
+        const bool is_seen = raft_break_grade(m, b) == GRADE_SEEN;
+        bool counts = is_seen && !is_later(b) && (!harmful || b->spoils != RAFT_SPOILS_NOTHING);
         if (counts && (!first || b->at.order < first->at.order))
             first = b;
     }
     return first;
+}
+
+static const struct raft_break *first_of(const struct raft_break *all, size_t count, bool harmful)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (!all[i].is_latent && (!harmful || all[i].spoils != RAFT_SPOILS_NOTHING))
+            return &all[i];
+    }
+    return NULL;
+}
+
+const struct raft_break *fingerprint_ungraded_rule(const struct raft_model *m, bool harmful)
+{
+    const struct raft_break *founded = first_of(m->rule_break, m->breaks, harmful);
+    const struct raft_break *unfounded = first_of(m->unfounded, m->unfoundeds, harmful);
+    return !founded || (unfounded && unfounded->at.order < founded->at.order) ? unfounded : founded;
 }
 
 /* The first break that the violation depends on. Latent ones were added last. */
@@ -86,6 +103,24 @@ static bool sole_voter_alias(const struct verdict *v, struct verdict_fingerprint
              raft_property_names[RAFT_STATE_MACHINE_SAFETY].id, program);
     fingerprint_make(text, "T00", out);
     return true;
+}
+
+/* Earlier releases took two applies for inferred if a commit had been inferred first, and chose the next property. */
+bool fingerprint_passed_over_alias(const struct verdict *v, struct verdict_fingerprint *out)
+{
+    const struct raft_model *m = v->model;
+    if (!v->finding || v->finding->property != RAFT_STATE_MACHINE_SAFETY || v->cause.rule_break)
+        return false;
+
+    const struct raft_finding *next = NULL;
+    for (const struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
+        const bool is_other = f->property != v->finding->property && f->cluster == v->finding->cluster;
+        if (is_other && (!next || f->property < next->property))
+            next = f;
+    }
+    struct verdict former = *v;
+    former.finding = next;
+    return next && fingerprint_raft(&former, out);
 }
 
 static bool is_same_mistake(const struct raft_break *a, const struct raft_break *b)
