@@ -441,7 +441,8 @@ static bool message(void *state, struct walk *w, struct way *way, const uint8_t 
     if (!object)
         return false;
     const char *method = jr_text(object, "method");
-    const struct kind *kind = kind_find(method);
+    /* Another Raft may call its messages "vote_request" too. */
+    const struct kind *kind = json_is_array(json_object_get(object, "params")) ? kind_find(method) : NULL;
     entry_text(name, 32, *method ? method : "reply", *method ? strlen(method) : 5);
     if (kind)
         raft_notification(w, way, object, kind, at, whole);
