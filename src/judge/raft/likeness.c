@@ -329,10 +329,22 @@ static void winner_count(struct raft_conduct *all, const struct raft_model *m, c
     }
 }
 
+/* A node began the term by standing, and another node came to the term to vote for it. The vote may have been lost. */
+static bool is_unfinished_campaign(const struct raft_model *m, const struct election *e)
+{
+    for (const struct stance *s = e->first; s < e->end; s++) {
+        if (s->led != NEVER || (s > e->first && s->joined < e->first->voted))
+            return false;
+    }
+    return e->follows_a_term && e->first->term > 1 && support_of(m, e, e->first).has_vote;
+}
+
 /* If a run shows no leader at all, a vote is all that a campaign can show. */
 static void election_count(struct raft_conduct *all, const struct raft_model *m, const struct election *e,
                            struct tally *t)
 {
+    if (all->shows_leaders && is_unfinished_campaign(m, e))
+        winner_count(all, m, e, e->first, t);
     for (const struct stance *s = e->first; s < e->end; s++) {
         if (all->shows_leaders ? s->led != NEVER : support_of(m, e, s).has_vote)
             winner_count(all, m, e, s, t);

@@ -6,7 +6,8 @@
  *
  * - A request continues a log by naming the index and the term of its last entry.
  * - Leaders get their terms by campaigns. A node begins the next term by itself, others follow it, and then it leads.
- *   The followers were seen to vote for it, or they hold the entries of its term.
+ *   The followers were seen to vote for it, or they hold the entries of its term. A campaign that got a vote counts
+ *   even if it failed.
  *
  * A campaign proves nothing in a cluster whose new leader takes over the entries of earlier leaders, as in Paxos.
  *

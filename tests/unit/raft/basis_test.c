@@ -110,6 +110,8 @@ static void a_campaign_confirms_raft(void **state)
     assert_true(is_confirmed("aC1 bF1 aL1 ae1:1x be1:1x"));
     assert_true(is_confirmed("av1a bv1a"));
     assert_false(is_confirmed("aC1 bF1 aL1"));
+    assert_true(is_confirmed("bF1 aL1 bv2b bC2 aF2 av2b"));
+    assert_false(is_confirmed("bF1 aL1 bF2 aF2 bC2 bv2b av2b"));
 }
 
 static void a_continued_log_confirms_raft(void **state)
