@@ -188,18 +188,35 @@ lacks 'No leader'
 # As in Zab, a leader raises its term and goes on. Raft's rules do not say that its reign has ended.
 sed '/^elect(2)$/,$d' inside.py >epochs.py
 cat >>epochs.py <<'END'
-for node in nodes:
+def serve(node):
     node.term = 2
-    node.log = []
-for step in range(80):
-    for node in nodes:
-        node.commit_index += 1
-    time.sleep(0.1)
+    node.commit_index += 1
+    time.sleep(0.03)
+for node in nodes * 80:
+    serve(node)
 END
 sed -i 's/self.id, self.term,/self.commit_index, &/; s/= id, 0,/= 0, id, 0,/; s/node.vote(term, 1)/node.vote(term, node.id)/' epochs.py
 expect 0 "$drd" simulate --watch-state -o epochs.drd -- /usr/bin/python3 epochs.py
 expect 2 "$drd" explain epochs.drd
 lacks 'No leader'
+
+# The deposed leader changes its term before its role. So the vote that node 3 still has from term 1 is none of term 2.
+sed '/^elect(2)$/,$d' inside.py >carried.py
+cat >>carried.py <<'END'
+import socket
+bell, ear = socket.socketpair()
+def change(node, term, role, vote):
+    node.term, node.role, node.voted_for = term, role, vote
+    bell.send(b"x")
+    time.sleep(0.1)
+change(nodes[2], 2, "candidate", 1)
+change(nodes[2], 2, "candidate", 3)
+change(nodes[0], 2, "leader", 1)
+change(nodes[0], 2, "follower", None)
+END
+expect 0 "$drd" simulate --watch-state -o carried.drd -- /usr/bin/python3 carried.py
+expect 2 "$drd" explain carried.drd
+lacks 'T01'
 
 # Each argument gives the parts of one node's second entry.
 cat >values.py <<'END'

@@ -29,6 +29,18 @@ static uint64_t term_follow(struct state_survey *s, uint64_t id, const struct st
     return (uintptr_t)map_get(&s->terms, id);
 }
 
+/* A leader may adopt a higher term before it steps down, and does not lead that term. */
+static void role_follow(struct state_survey *s, uint64_t id, uint64_t term, const struct state_line *line)
+{
+    const bool has_own_entry = line->entries && line->entry[line->entries - 1].term == term;
+    if (line->role == DRD_LEADER && (!map_get(&s->leaders, id) || has_own_entry))
+        map_put(&s->reigns, map_pair_key(id, term), s);
+    if (line->role == DRD_LEADER)
+        map_put(&s->leaders, id, s);
+    else if (line->has[STATE_ROLE])
+        map_remove(&s->leaders, id);
+}
+
 void state_survey_see(struct state_survey *s, uint32_t process, const struct state_line *line)
 {
     const uint64_t id = map_text_key(line->id);
@@ -39,8 +51,7 @@ void state_survey_see(struct state_survey *s, uint32_t process, const struct sta
         map_put(&s->shared, process, s);
     map_put(&s->ids, id, s);
     const uint64_t term = term_follow(s, id, line);
-    if (line->role == DRD_LEADER)
-        map_put(&s->reigns, map_pair_key(id, term), s);
+    role_follow(s, id, term, line);
     for (size_t i = 0; i < line->members; i++)
         s->lists_self |= text_is(line->member[i], line->id);
     const bool may_lead = line->role == DRD_LEADER || (!line->has[STATE_ROLE] && line->entries > 1);
@@ -56,6 +67,7 @@ void state_survey_fini(struct state_survey *s)
 {
     map_fini(&s->ids);
     map_fini(&s->reigns);
+    map_fini(&s->leaders);
     map_fini(&s->terms);
     map_free(&s->processes);
     map_fini(&s->shared);

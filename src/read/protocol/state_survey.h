@@ -10,6 +10,7 @@
 struct state_survey {
     struct map ids;
     struct map reigns;    /* by id and term */
+    struct map leaders;   /* by id: its latest role is leader */
     struct map terms;     /* by id: the latest, for a line that omits it */
     struct map processes; /* the key of the one id that each process prints */
     struct map shared;    /* the processes that print several ids */
