@@ -19,20 +19,20 @@
 struct stance {
     size_t cluster, node;
     uint64_t term;
-    uint64_t joined, voted, led;
-    uint64_t waited;      /* It showed a role in the term, and did not lead yet. */
-    uint64_t gained;      /* the latest moment of its campaign at which it got an entry of an earlier term; 0: none */
-    uint64_t led_turn;    /* raft_conduct.turn when it began to lead */
-    uint64_t candidate;   /* a key of the id for which it voted first */
-    uint32_t incarnation; /* in which it joined the term */
-    bool has_stood;
+    uint64_t joined, stood, voted, led;
+    uint64_t waited;        /* It showed a role in the term, and did not lead yet. */
+    uint64_t gained;        /* the latest moment of its campaign at which it got an entry of an earlier term; 0: none */
+    uint64_t led_turn;      /* raft_conduct.turn when it began to lead */
+    uint64_t candidate;     /* a key of the id for which it voted first */
+    uint32_t incarnation;   /* in which it joined the term */
+    bool was_leader;        /* when it joined the term */
     bool has_stood_earlier; /* It went straight from its candidacy in an earlier term to leading this one. */
     bool has_entry;         /* of this term */
     bool may_hide_terms;    /* It may have had the previous term without showing it. */
 };
 
 struct conduct_node {
-    bool is_candidate;
+    bool is_candidate, is_leader;
     uint64_t term;                /* the latest that it showed, even if a bug has lowered it */
     uint32_t incarnation;         /* in which it last showed a term */
     uint64_t end_index, end_term; /* of its log */
@@ -102,8 +102,8 @@ static struct stance *stance_of(struct raft_conduct *all, const struct raft_obse
         return &all->stance[place - 1];
 
     struct stance *s = ARRAY_ADD(all->stance, all->stances);
-    *s = (struct stance){seen->cluster,  (size_t)seen->node, term,           .joined = NEVER,
-                         .voted = NEVER, .led = NEVER,       .waited = NEVER};
+    *s = (struct stance){seen->cluster,  (size_t)seen->node, term,         .joined = NEVER,
+                         .stood = NEVER, .voted = NEVER,     .led = NEVER, .waited = NEVER};
     map_put(&all->places, key, (void *)(uintptr_t)all->stances);
     return s;
 }
@@ -121,6 +121,7 @@ static struct stance *term_join(struct raft_conduct *all, const struct raft_obse
     const uint32_t incarnation = seen->model->node[seen->node].incarnation;
     if (s->joined == NEVER) { /* A candidate without a connection sends nothing. */
         s->may_hide_terms = n->incarnation != incarnation || seen->fact->message;
+        s->was_leader = n->is_leader && !s->may_hide_terms;
         s->incarnation = incarnation;
     }
     moment_keep_first(&s->joined, seen);
@@ -129,13 +130,25 @@ static struct stance *term_join(struct raft_conduct *all, const struct raft_obse
     return s;
 }
 
+static bool has_stood(const struct stance *s)
+{
+    return s->stood != NEVER;
+}
+
+static void candidacy_see(struct raft_conduct *all, const struct raft_observation *seen, struct stance *s)
+{
+    moment_keep_first(&s->stood, seen);
+    all->shows_candidates = true;
+}
+
 static void role_see(struct raft_conduct *all, const struct raft_observation *seen, struct stance *s, int role)
 {
     struct conduct_node *n = node_of(all, seen);
     const bool was_candidate = n->is_candidate;
     n->is_candidate = role == DRD_CANDIDATE;
+    n->is_leader = role == DRD_LEADER;
     if (role == DRD_CANDIDATE)
-        s->has_stood = all->shows_candidates = true;
+        candidacy_see(all, seen, s);
     if (s->led != NEVER)
         return;
     if (role != DRD_LEADER) {
@@ -155,7 +168,7 @@ static void vote_see(struct raft_conduct *all, const struct raft_observation *se
     s->voted = seen->model->facts;
     s->candidate = map_text_key(id);
     if (text_is(id, seen->model->node[seen->node].id))
-        s->has_stood = all->shows_candidates = true;
+        candidacy_see(all, seen, s);
 }
 
 static void log_end_set(struct conduct_node *n, const struct raft_entry *last)
@@ -213,7 +226,7 @@ static void append_see(struct raft_conduct *all, const struct raft_observation *
     stance_of(all, seen, e->term)->has_entry = true;
 
     struct stance *s = stance_of(all, seen, term);
-    const bool is_own_term = s->has_stood || s->led != NEVER;
+    const bool is_own_term = has_stood(s) || s->led != NEVER;
     if (e->term == term && is_own_term && is_renewal(seen, s))
         cluster_of(all, seen->cluster)->has_takeover = true;
 
@@ -288,8 +301,8 @@ static struct support support_of(const struct raft_model *m, const struct electi
     for (const struct stance *s = e->first; s < e->end; s++) {
         if (s == candidate)
             continue;
-        const bool has_voted = candidate->has_stood && s->voted != NEVER && s->candidate == id;
-        const bool is_follower = !s->has_stood && s->led == NEVER;
+        const bool has_voted = has_stood(candidate) && s->voted != NEVER && s->candidate == id;
+        const bool is_follower = !has_stood(s) && s->led == NEVER;
         found.has_follower |= is_follower && candidate->joined < s->joined && s->joined < candidate->led;
         found.has_vote |= has_voted;
         found.has_early_vote |= has_voted && s->voted < candidate->led;
@@ -305,14 +318,14 @@ static bool is_reserved(const struct raft_conduct *all, const struct election *e
 {
     if (!e->follows_a_term && !winner->may_hide_terms)
         return true;
-    return all->shows_candidates && !e->first->has_stood && e->first->led == NEVER;
+    return all->shows_candidates && !has_stood(e->first) && e->first->led == NEVER;
 }
 
 static void winner_count(struct raft_conduct *all, const struct raft_model *m, const struct election *e,
                          const struct stance *winner, struct tally *t)
 {
     const struct support s = support_of(m, e, winner);
-    const bool is_its_own = winner->has_stood || winner == e->first;
+    const bool is_its_own = has_stood(winner) || winner == e->first;
     const bool is_alone = e->end == e->first + 1;
     cluster_of(all, winner->cluster)->has_takeover |= s.has_given_entries;
     t->has_replicated |= s.has_entry;
@@ -324,9 +337,17 @@ static void winner_count(struct raft_conduct *all, const struct raft_model *m, c
         t->has_waited |= s.has_follower || s.has_early_vote;
         t->has_vote |= s.has_vote;
         t->has_early_vote |= s.has_early_vote;
-    } else if (!winner->has_stood && !is_alone) {
+    } else if (!has_stood(winner) && !is_alone) {
         t->appointments++;
     }
+}
+
+/* In Zab the elected leader begins the next term, and the others follow it there. */
+static bool is_begun_by_leader(const struct election *e)
+{
+    const struct stance *second = e->first + 1;
+    return e->first->was_leader && second < e->end && second->joined < e->first->stood &&
+           second->waited < second->stood;
 }
 
 /* A node began the term by standing, and another node came to the term to vote for it. The vote may have been lost. */
@@ -343,6 +364,10 @@ static bool is_unfinished_campaign(const struct raft_model *m, const struct elec
 static void election_count(struct raft_conduct *all, const struct raft_model *m, const struct election *e,
                            struct tally *t)
 {
+    if (is_begun_by_leader(e)) {
+        t->appointments++;
+        return;
+    }
     if (all->shows_leaders && is_unfinished_campaign(m, e))
         winner_count(all, m, e, e->first, t);
     for (const struct stance *s = e->first; s < e->end; s++) {

@@ -148,6 +148,7 @@ static void paxos_is_no_raft(void **state)
 static void a_change_of_views_is_no_campaign(void **state)
 {
     (void)state;
+    assert_false(is_confirmed("aC1 bC1 aL1 aF2 bF2 bv2a bC2 aC2 aL2")); /* Zab: the leader begins the next term. */
     assert_false(is_confirmed("aC1 bC1 aL1 ae1:1x be1:1x"));
     assert_false(is_confirmed("bF1 aC1 cF1 aL1 ae1:1x be1:1x"));
     assert_false(is_confirmed(COMMITTED "cv2c cC2 bF2 bv2c cL2 ce1:1x"));
