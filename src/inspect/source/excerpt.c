@@ -1,4 +1,4 @@
-/* The list of excerpts, and its JSON. The run stores the same array that `drd explain --json` prints. */
+/* The list of excerpts, and its JSON. The run stores the array that `drd explain --json` prints, with the steps. */
 #include "source/excerpt.h"
 
 #include <assert.h>
@@ -8,6 +8,7 @@
 #include "replay/stack.h"
 #include "util/alloc.h"
 #include "util/json_read.h"
+#include "util/map.h"
 #include "util/secret_value.h"
 #include "util/text.h"
 
@@ -29,6 +30,29 @@ static bool is_same_place(const struct replay_frame *a, const struct replay_fram
     return a->line == b->line && !strcmp(text_base_name(a->file), text_base_name(b->file));
 }
 
+/* The key is stored, and so fits a signed integer of JSON. */
+static uint64_t step_of(const struct excerpt_visit *v)
+{
+    const uint64_t part[] = {v->event, v->anchor_pc, v->anchor_number};
+    return v->event ? map_key(part, sizeof part) >> 1 | 1 : 0;
+}
+
+/* Earlier releases stored no step. A failure stays where it is, but new facts may move a cause to another step. */
+static bool has_values_of(const struct excerpt *x, uint64_t step)
+{
+    return !step || x->step == step || (!x->step && x->role != EXCERPT_CAUSE);
+}
+
+/* The source file may be gone by now. */
+static void texts_copy(struct excerpt *to, const struct excerpt *from)
+{
+    for (; to->lines < from->lines; to->lines++) {
+        to->line[to->lines] = from->line[to->lines];
+        to->line[to->lines].values = 0;
+    }
+    to->is_from_checkout = from->is_from_checkout;
+}
+
 struct excerpt *excerpts_want(struct excerpts *all, enum excerpt_role role, const struct replay_frame *place,
                               const struct excerpt_visit *visit)
 {
@@ -36,19 +60,24 @@ struct excerpt *excerpts_want(struct excerpts *all, enum excerpt_role role, cons
     if (!place->line || !*place->file)
         return NULL;
 
+    const uint64_t step = step_of(&wanted);
     struct excerpt *x = NULL;
-    for (size_t i = 0; i < all->count && !x; i++) {
+    for (size_t i = 0; i < all->count && !(x && has_values_of(x, step)); i++) {
         struct excerpt *known = all->item[i];
         const bool is_same_task = known->visit.process == wanted.process && known->visit.task == wanted.task;
         if (known->role == role && is_same_task && is_same_place(&known->place, place))
             x = known;
     }
-    if (!x && all->count >= EXCERPTS_MOST)
-        return NULL;
-    if (!x) {
+    if (!x || !has_values_of(x, step)) {
+        const struct excerpt *of_other_step = x;
+        if (all->count >= EXCERPTS_MOST)
+            return NULL;
         x = excerpt_add(all);
         x->role = role;
         x->place = *place;
+        x->step = step;
+        if (of_other_step)
+            texts_copy(x, of_other_step);
     }
     x->visit = wanted;
     x->is_wanted = true;
@@ -117,13 +146,15 @@ static void line_write(struct json_writer *j, const struct excerpt_line *line)
     jw_end(j);
 }
 
-static void excerpt_write(struct json_writer *j, const struct excerpt *x)
+static void excerpt_write(struct json_writer *j, const struct excerpt *x, bool with_step)
 {
     jw_object(j);
     jw_put_string(j, "role", role_name[x->role]);
     place_put(j, &x->place);
     jw_put_known(j, "process", x->visit.process);
     jw_put_known(j, "task", x->visit.task);
+    if (with_step)
+        jw_put_uint(j, "step", x->step);
     jw_put_bool(j, "replayed", x->has_replayed);
     jw_put_bool(j, "from_checkout", x->is_from_checkout);
     if (x->caller.line) {
@@ -151,7 +182,7 @@ void excerpts_json(const struct excerpts *all, struct json_writer *j)
             continue;
         if (!written++)
             jw_put_array(j, "places");
-        excerpt_write(j, all->item[i]);
+        excerpt_write(j, all->item[i], false);
     }
     if (written)
         jw_end(j);
@@ -175,7 +206,7 @@ void excerpts_store(const struct excerpts *all, struct store *s)
     for (size_t i = 0; i < all->count; i++) {
         if (!all->item[i]->lines || all->item[i]->is_from_checkout)
             continue;
-        excerpt_write(&j, all->item[i]);
+        excerpt_write(&j, all->item[i], true);
         written++;
     }
     jw_end(&j);
@@ -233,6 +264,7 @@ static void excerpt_read(const json_t *object, struct excerpts *all)
     x->role = (enum excerpt_role)role;
     x->visit.process = (uint32_t)number_get(object, "process");
     x->visit.task = number_get(object, "task");
+    x->step = number_get(object, "step");
     x->has_replayed = json_is_true(json_object_get(object, "replayed"));
     place_read(object, &x->place);
     place_read(json_object_get(object, "caller"), &x->caller);

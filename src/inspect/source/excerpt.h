@@ -70,6 +70,7 @@ struct excerpt {
     enum excerpt_role role;
     struct replay_frame place; /* its function, file and line */
     struct excerpt_visit visit;
+    uint64_t step;                           /* a key of the visit that has these values; 0: it is not known */
     struct excerpt_line line[EXCERPT_LINES]; /* ascending, perhaps with gaps; one is that of `place` */
     size_t lines;                            /* 0: the source was not found */
     struct replay_frame caller;              /* of a failure, in the user's code; its line is 0 if there is none */
@@ -86,8 +87,9 @@ struct excerpts {
     char doubt[SOURCE_DOUBT]; /* of the first wanted excerpt that has one; may be "" */
 };
 
-/* Returns the excerpt for this role, place and task. If there is none yet, it adds one without lines. NULL if the place
- * has no line. `visit` may be NULL. The result lasts until excerpts_fini. */
+/* Returns the excerpt for this role, place and visit. If there is none yet, it adds one without values. NULL if the
+ * place has no line. `visit` may be NULL, and without an event it means any visit of its task. The result lasts until
+ * excerpts_fini. */
 struct excerpt *excerpts_want(struct excerpts *all, enum excerpt_role role, const struct replay_frame *place,
                               const struct excerpt_visit *visit);
 void excerpts_fini(struct excerpts *all);
