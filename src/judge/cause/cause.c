@@ -172,15 +172,20 @@ void cause_drop_lucky_reads(struct raft_model *m)
     m->breaks = kept;
 }
 
-/* At one event, what was lost at a restart is behind what the node does without it. */
 static bool at_restart(const struct raft_break *b)
 {
     return b->class == RAFT_T14 || b->class == RAFT_T15 || b->class == RAFT_T25;
 }
 
+/* At one event, a loss at a restart explains what the node does without that state. A break that is harmless by itself
+ * needs another break to do harm. */
 static bool is_earlier(const struct raft_break *a, const struct raft_break *b)
 {
-    return a->at.order != b->at.order ? a->at.order < b->at.order : at_restart(a) && !at_restart(b);
+    if (a->at.order != b->at.order)
+        return a->at.order < b->at.order;
+    if (at_restart(a) != at_restart(b))
+        return at_restart(a);
+    return !a->harmless && b->harmless;
 }
 
 const struct raft_break *cause_rule(const struct raft_model *m, bool harmful)
