@@ -181,6 +181,35 @@ static uint32_t named_write_find(struct why_graph *g, const struct fact_anchor *
     return distance <= (field == ANCHOR_COMMIT ? UINT32_MAX : WRITE_EVENTS) ? op : 0;
 }
 
+/* ---- a commit index that is handed on ---- */
+
+/* Whether an operation ran because of a test, after `since`, of the value that `source` made. */
+static bool is_guarded_by_value(const struct graph *g, uint32_t op, uint32_t source, uint32_t since)
+{
+    for (uint32_t guard = g->op[op].control; guard > since; guard = g->op[guard].control) {
+        for (size_t i = 0; i < 2 && g->op[guard].kind == OP_BRANCH; i++) {
+            if (value_source(g, branch_operand(g, guard, i), false) == source)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* A node may compute its commit index in one field, and later copy it to another field. If only the first write
+ * depended on a test of that value, it was the decision. */
+static uint32_t deciding_write(struct why_graph *wg, uint32_t write, int node)
+{
+    const struct graph *g = wg->graph;
+    const uint32_t source = value_source(g, write, false), load = value_source(g, write, true);
+    const uint32_t first = g->op[load].kind == OP_MOVE ? LABEL_OP(g->op[load].input[0]) : 0;
+    if (!first || !op_changes_state(g, first) || !why_line_of(wg, first))
+        return write;
+
+    const int owner = anchors_node_of(wg, first);
+    const bool is_handed_on = !is_guarded_by_value(g, write, source, first) && (owner < 0 || owner == node);
+    return is_handed_on && is_guarded_by_value(g, first, source, source) ? first : write;
+}
+
 /* ---- a read ---- */
 
 /* A client's task that waits for a future reports the result, but takes no other part in Raft. */
@@ -303,6 +332,8 @@ struct rule_place first_question_rule_start(struct why *w, const struct verdict 
     else if (f->kind != RAFT_FACT_RECEIVED || f->origin)
         found.op = anchors_start(out, f, field_in(f, wrong), index, &is_made);
     found.kind = is_made && !is_c ? PLACE_OF_DECISION : PLACE_NEAR_DECISION;
+    if (found.kind == PLACE_OF_DECISION && wrong.field == ANCHOR_COMMIT && !wrong.is_sent)
+        found.op = deciding_write(out->graph, found.op, f->node);
     return found;
 }
 
