@@ -205,7 +205,8 @@ void action_fact(struct action *a, struct raft_fact f)
     struct life *l = a->life;
     if (!a->hit->reader->read)
         return;
-    if (a->mode == PROBE_APPLIES && !sources_adapter_lacks(&f, l->applied))
+    /* Without the commit index before them, the applies of one commit would look like several commits. */
+    if (a->mode == PROBE_APPLIES && f.kind != RAFT_FACT_COMMIT && !sources_adapter_lacks(&f, l->applied))
         return;
     if (a->is_at_call)
         draft_see(l, &f);

@@ -11,6 +11,7 @@
 #include "protocol/sources.h"
 #include "protocol/state.h"
 #include "protocol/watch.h"
+#include "raft/needs.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "store/redact.h"
@@ -19,8 +20,9 @@
 #include "util/text.h"
 #include "verdict/checked.h"
 
-#define FORMER_NAMES "probes_aliases" /* of the run: its fingerprints with probed facts that were replaced */
-#define UNFIT_FACT "probes_unfit_2"   /* of the run: why no file for C applied. Raise the number with those files. */
+#define FORMER_NAMES "probes_aliases"  /* of the run: its fingerprints with probed facts that were replaced */
+#define UNFIT_FACT "probes_unfit_2"    /* of the run: why no file for C applied. Raise the number with those files. */
+#define STATE_READ_FACT "probes_state" /* of the run: probes have replaced an adapter, to decide a possible finding */
 #define WATCH_IN_VAIN                                                                                                  \
     "--watch-state found no object with a term and a vote or a log; name the fields in drd.probes (docs/own-raft.md)"
 
@@ -173,6 +175,49 @@ static bool verifies_leader(const struct raft_model *m)
     return false;
 }
 
+/* ---- why a run is worth a replay ---- */
+
+/* The nodes' memory may show the harm of a broken rule, or the fact that a possible finding lacks. A violation that DRD
+ * has seen needs neither, unless its cause is only possible. */
+static bool has_open_finding(const struct conclusion *c)
+{
+    const struct verdict *v = &c->verdict;
+    const struct raft_break *b = v->cause.rule_break;
+    if (v->finding)
+        return !v->finding->seen || (b && b->likely);
+    return b != NULL;
+}
+
+static bool is_suspect(const struct conclusion *c)
+{
+    return has_open_finding(c) || (conclusion_is_red(c) && !c->verdict.finding);
+}
+
+static bool has_read_files(const struct conclusion *c)
+{
+    return c->verdict.record.evidence.writes;
+}
+
+/* The whole state replaces all that an adapter read of a node: its messages, its files and its clients. That must lose
+ * no finding. Memory shows each violation of the logs and the leaders again, but it does not show each broken rule. */
+static bool may_replace_adapter(const struct conclusion *c)
+{
+    const unsigned in_memory = ((1u << SIGHTS) - 1) & ~(unsigned)(SIGHT_DISK | SIGHT_STATES | SIGHT_CLIENTS);
+    const struct raft_model *m = c->model;
+    for (const struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
+        if (raft_property_lacks(f->property, in_memory))
+            return false;
+    }
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
+        const bool may_lack_state = b->likely && !b->unrecorded && !has_read_files(c);
+        if (!may_lack_state || raft_class_lacks(b->class, in_memory))
+            return false;
+    }
+    return true;
+}
+
+/* ---- which file, and how much of it ---- */
+
 /* Marks and printed lines show the state without a replay. */
 static bool wants_c_library(const struct conclusion *c, struct store *s)
 {
@@ -187,8 +232,8 @@ static bool c_library_extend(struct conclusion *c, const struct probe_request *r
     struct probe_summary summary = {0};
     struct drd_error why = {0}, lack = {0};
     const bool is_stripped = !probe_debug_information_check(r, &lack);
-    /* The types of a header may suffice. An adapter checks a passing run, so that attempt is for failures. */
-    if (is_stripped && c->hint.has_wire && !conclusion_is_red(c))
+    /* The types of a header may suffice. An adapter checks a passing run, so that attempt is for suspect runs. */
+    if (is_stripped && c->hint.has_wire && !conclusion_is_red(c) && !has_open_finding(c))
         return false;
     if (conclusion_is_red(c) && sources_derive(r->store, &c->hint)) /* The messages give the former fingerprint. */
         return true;
@@ -221,10 +266,8 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
     const bool is_generic = sources_lack_state(r.store); /* Probes see more. */
     const bool is_blind =
         is_generic || (v->status == VERDICT_UNKNOWN && !v->finding && (is_unseen || m->shared.processes));
-    const bool is_unexplained = conclusion_is_red(c) && (!v->cause.rule_break || v->cause.rule_break->is_latent);
     const bool wants_more = wanted & CONCLUSION_APPLIES || (wanted & CONCLUSION_READS && verifies_leader(m));
-    const bool lacks_reads = wants_more && !conclusion_is_red(c);
-    const bool lacks_applies = (is_unexplained || lacks_reads) && !v->finding && !v->record.evidence.applies;
+    const bool lacks_applies = (is_suspect(c) || (wants_more && !v->finding)) && !v->record.evidence.applies;
     const bool has_tests = has_test_program(m);
     if (is_probed && !probe_is_stale(&r))
         return false;
@@ -252,6 +295,34 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
     return is_applied;
 }
 
+/* Reads the whole state of nodes that an adapter reads, to decide a possible finding. */
+static bool state_extend(struct conclusion *c, const struct probe_request *r)
+{
+    bool has_adapter = false;
+    for (size_t i = 0; i < r->processes; i++)
+        has_adapter |= has_adapted_node(c->model, r->process[i].number);
+    const bool has_state = c->hint.has_marks || sources_use_lines(r->store);
+    if (!has_adapter || has_state || !has_open_finding(c) || !may_replace_adapter(c))
+        return false;
+    const bool has_file = probe_has_file(r, PROBE_NEEDS_NODES, NULL) && !probe_has_file(r, PROBE_NEEDS_C_LIBRARY, NULL);
+    if (!has_file || store_fact(r->store, STATE_READ_FACT, NULL, 0) || !facts_read(c, r))
+        return false;
+
+    char *unwatched = probe_notes(r->store, PROBE_NOTES_UNWATCHED);
+    if (*unwatched) /* The finding may be in the part that the probes missed, so it stays as it was. */
+        sources_drop_unjoined_probes(r->store);
+    free(unwatched);
+    return derived_replace(r->store, DERIVED_NONE, NULL, 0, STATE_READ_FACT, "yes", NULL);
+}
+
+/* If the nodes' files were read, their applies are mostly all that a finding lacks. */
+static bool library_extend(struct conclusion *c, const struct probe_request *r, unsigned wanted)
+{
+    if (has_read_files(c))
+        return shipped_extend(c, *r, wanted) || state_extend(c, r);
+    return state_extend(c, r) || shipped_extend(c, *r, wanted);
+}
+
 /* The user's own file always applies. If it does not fit, a run without probed facts still gets the shipped files. */
 static bool files_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
@@ -267,7 +338,7 @@ static bool files_extend(struct conclusion *c, const struct conclusion_run *run,
     const bool is_applied = r.text && (!is_probed || probe_is_stale(&r)) && facts_read(c, &r);
     free(own.text);
     r.text = NULL;
-    return is_applied || (!keeps_facts && shipped_extend(c, r, wanted));
+    return is_applied || (!keeps_facts && library_extend(c, &r, wanted));
 }
 
 static bool guess_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
@@ -276,8 +347,10 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
     const struct probe_request r = request_for(c, run, wanted);
     /* An adapter may take a project's own protobuf messages for those of a library. */
     const bool lacks_state = !c->model->nodes || has_test_program(c->model) || sources_lack_state(run->store);
-    /* The guess does not know a library's habits. So it replaces a shipped file only if a failure has no cause. */
-    const bool is_unexplained = conclusion_is_red(c) && !c->verdict.cause.rule_break;
+    /* The guess does not know a library's habits. So it replaces a shipped file only if a failure has no cause, or if
+     * a violation is only possible. */
+    const struct raft_finding *f = c->verdict.finding;
+    const bool is_unexplained = (conclusion_is_red(c) && !c->verdict.cause.rule_break) || (f && !f->seen);
     const bool is_needed = lacks_state || (is_unexplained && verdict_gap(&c->verdict, GAP_C_LIBRARY));
     const bool is_applied = guessing_extend(c, &r, is_needed, guessing);
     progress_finish(&bar);
@@ -379,7 +452,7 @@ bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsi
         sources_derive(run->store, &c->hint)) /* Printed lines cost no replay. */
         return true;
     const bool is_unchecked = c->verdict.is_service && !c->model->nodes;
-    if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY && !is_unchecked)
+    if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY && !is_unchecked && !is_suspect(c))
         return false;
     if (can_replay(run->store) &&
         (tls_extend(c, run, wanted) || probes_extend(c, run, wanted, guessing) || sources_extend(c, run->store)))
