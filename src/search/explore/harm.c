@@ -5,6 +5,7 @@
 #include <xxhash.h>
 
 #include "protocol/protocol.h"
+#include "raft/properties.h"
 #include "raft/rule.h"
 #include "store/store.h"
 #include "util/alloc.h"
@@ -30,8 +31,16 @@ void exposure_finder_fini(struct exposure_finder *f)
     map_fini(&f->known);
 }
 
+static uint64_t rule_key(const char *name, unsigned number)
+{
+    return XXH3_64bits_withSeed(name, strlen(name), number) >> 16 | 1;
+}
+
 static void exposure_draw(struct exposure_finder *f, const struct exposure *x, struct exposure_source source)
 {
+    if (x->time < f->from || x->time >= f->until)
+        return;
+
     size_t same[ALIKE_MOST], alike = 0;
     uint64_t seen = 1;
     for (size_t i = 0; i < f->out->count; i++) {
@@ -58,7 +67,7 @@ static void exposure_draw(struct exposure_finder *f, const struct exposure *x, s
 /* A new break may name an earlier event than the fact that shows it. A repeated one only counts that fact. */
 static void break_see(struct exposure_finder *f, const struct raft_fact *fact, const struct raft_break *b)
 {
-    const uint64_t rule = XXH3_64bits_withSeed(b->shape, strlen(b->shape), (XXH64_hash_t)b->class) >> 16 | 1;
+    const uint64_t rule = rule_key(b->shape, b->class);
     const uint64_t words[] = {rule, b->at.process, b->at.sequence};
     const uint64_t key = XXH3_64bits(words, sizeof words);
     const uintptr_t known = (uintptr_t)map_get(&f->known, key);
@@ -72,8 +81,7 @@ static void break_see(struct exposure_finder *f, const struct raft_fact *fact, c
         x.time = f->time[b->at.order];
         source = (struct exposure_source){.sequence = b->at.sequence, .process = b->at.process};
     }
-    if (x.time >= f->from && x.time < f->until)
-        exposure_draw(f, &x, source);
+    exposure_draw(f, &x, source);
 }
 
 void exposure_finder_see(struct exposure_finder *f, const struct raft_fact *fact, const struct raft_break *all,
@@ -86,6 +94,18 @@ void exposure_finder_see(struct exposure_finder *f, const struct raft_fact *fact
     for (size_t i = 0; i < count && digest != f->digest; i++)
         break_see(f, fact, &all[i]);
     f->digest = digest;
+}
+
+void exposure_finder_see_violation(struct exposure_finder *f, const struct raft_finding *possible)
+{
+    if (possible->order >= f->facts)
+        return;
+    const struct exposure x = {.rule = rule_key("violation", possible->property), .time = f->time[possible->order]};
+    for (const struct raft_side *side = possible->side; side < possible->side + possible->sides; side++) {
+        const struct raft_witness *w = side->witness;
+        if (side->witnesses)
+            exposure_draw(f, &x, (struct exposure_source){.sequence = w->sequence, .process = w->process});
+    }
 }
 
 /* An event has the time that its process last knew. It has surely happened when the process knows a later time. */

@@ -1,6 +1,9 @@
 /* Runs that show the harm of a broken rule. A node often repairs its own damage a moment later: it syncs the write that
  * it has answered, or its data catches up with its stored index. So a later run repeats the run of a workload up to
- * that moment, and kills the node there or cuts its power. */
+ * that moment, and kills the node there or cuts its power.
+ *
+ * A possible violation gets the same runs. A node that restarts reads its log back, and a node whose leader is killed
+ * may lead and send its log. Both show what DRD had only inferred. */
 #ifndef DRD_EXPLORE_HARM_H
 #define DRD_EXPLORE_HARM_H
 
@@ -10,7 +13,7 @@
 #define HARM_TACTIC "harm" /* in place of a tactic's name */
 #define EXPOSURES_MOST 16  /* of one run */
 
-/* A moment at which a node has just broken a rule. */
+/* A moment at which a node has just broken a rule, or has a part in a possible violation. */
 struct exposure {
     uint64_t rule; /* the same in all runs and for all nodes; never 0 */
     uint64_t time; /* ns since the run began */
@@ -27,6 +30,7 @@ struct exposures {
 
 struct raft_break;
 struct raft_fact;
+struct raft_finding;
 struct store;
 
 /* Keeps a few breaks of each rule, drawn evenly from a period. */
@@ -50,6 +54,8 @@ void exposure_finder_begin(struct exposure_finder *f, struct exposures *out, uin
  */
 void exposure_finder_see(struct exposure_finder *f, const struct raft_fact *fact, const struct raft_break *all,
                          size_t count);
+/* Takes a possible violation, after the last fact. */
+void exposure_finder_see_violation(struct exposure_finder *f, const struct raft_finding *possible);
 /* Fills in the nodes and the exact times. */
 void exposure_finder_end(struct exposure_finder *f, struct store *s);
 void exposure_finder_fini(struct exposure_finder *f);

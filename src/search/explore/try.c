@@ -321,11 +321,24 @@ static void look_shape(struct look *l, const struct raft_model *m)
                 l->out->shape = CLUSTER_INSIDE;
 }
 
+/* Later runs try to confirm it, as they try to show the harm of a broken rule. */
+static void look_possible(struct look *l, const struct raft_finding *f)
+{
+    exposure_finder_see_violation(&l->exposures, f);
+    for (const struct raft_side *side = f->side; side < f->side + f->sides; side++) {
+        if (side->witnesses)
+            opening_finder_see_break(l->finder, side->witness->process, f->order);
+    }
+}
+
 static void look_end(void *context, const struct raft_model *model, uint64_t end)
 {
     struct look *l = context;
     look_shape(l, model);
-    look_violation(l, raft_finding_first(model));
+    const struct raft_finding *violation = raft_finding_first(model);
+    look_violation(l, violation);
+    if (violation && !violation->seen)
+        look_possible(l, violation);
     for (size_t i = 0; i < model->breaks; i++) {
         const struct raft_break *b = &model->rule_break[i];
         look_break(l, model, b);
