@@ -101,6 +101,25 @@ T09) # n1 commits x=A alone, and no message says so
     fault heal
     has 1 x=B
     ;;
+UNMARKED) # the same without marks. A message shows only an earlier commit of n1, which does no harm.
+    class=T09 options=${OPTIONS:-}
+    mistaken 1
+    start 2 --election 2s
+    start 3 --election 2s
+    first
+    fault cut n1
+    put 1 b 1
+    fault heal
+    has 2 b=1
+    has 3 b=1
+    [ -z "${HARMLESS:-}" ] || exit 0
+    fault cut n1
+    put 1 x A
+    leader "2 3"
+    put "$leader" x B
+    fault heal
+    sleep 1
+    ;;
 T15) # all have forgotten their terms and votes, and n2 leads the term that n1 led
     mistaken 1
     for i in 2 3; do mistaken $i --election 2s; done

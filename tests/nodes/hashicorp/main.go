@@ -30,6 +30,7 @@ type settings struct {
 	mistake         string
 	greeting        string
 	marks           bool
+	inMemory        bool
 	snapshotAfter   uint64
 	kept            uint64
 	election        time.Duration
@@ -41,6 +42,7 @@ func options(words []string) (*settings, error) {
 	set.StringVar(&s.mistake, "mistake", "", "one of mistakes.go, made by this node")
 	set.StringVar(&s.greeting, "greeting", "", "what stands before Raft on each connection")
 	set.BoolVar(&s.marks, "marks", false, "state what is applied (drd.h)")
+	set.BoolVar(&s.inMemory, "in-memory", false, "keep the log, the term and the vote in no file")
 	set.Uint64Var(&s.snapshotAfter, "snapshot", 8192, "entries after which a snapshot is taken")
 	set.Uint64Var(&s.kept, "kept", 128, "entries that stay behind a snapshot")
 	set.DurationVar(&s.election, "election", 300*time.Millisecond, "shortest time without a leader before an election")
@@ -84,10 +86,6 @@ func open(s *settings, state *pairs) (*parts, error) {
 	if err := os.MkdirAll(s.directory, 0o755); err != nil {
 		return nil, err
 	}
-	store, err := raftboltdb.NewBoltStore(filepath.Join(s.directory, "raft.db"))
-	if err != nil {
-		return nil, err
-	}
 	snapshots, err := raft.NewFileSnapshotStore(s.directory, 2, os.Stderr)
 	if err != nil {
 		return nil, err
@@ -96,7 +94,12 @@ func open(s *settings, state *pairs) (*parts, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &parts{store, store, snapshots, transport, state}, nil
+	if s.inMemory {
+		store := raft.NewInmemStore()
+		return &parts{store, store, snapshots, transport, state}, nil
+	}
+	store, err := raftboltdb.NewBoltStore(filepath.Join(s.directory, "raft.db"))
+	return &parts{store, store, snapshots, transport, state}, err
 }
 
 func serve(s *settings) error {

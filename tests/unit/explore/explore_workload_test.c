@@ -7,6 +7,7 @@
 #include "explore/search_plan.h"
 #include "lib/check.h"
 #include "protocol/protocol.h"
+#include "raft/properties.h"
 #include "raft/rule.h"
 #include "simulate/operator_turn.h"
 #include "util/units.h"
@@ -180,6 +181,27 @@ static void breaks_are_drawn_from_the_whole_period(void **state)
         assert_in_range(found.exposure[i].time, 1010, 1999);
 }
 
+static void each_side_of_a_possible_violation_is_a_target(void **state)
+{
+    struct exposures found;
+    struct exposure_finder finder = {0};
+    struct raft_finding possible = {.order = 1500, .sides = 2};
+    (void)state;
+    for (uint32_t i = 0; i < 2; i++)
+        possible.side[i] = (struct raft_side){.witness = {{.process = 1 + i}}, .witnesses = 1};
+    exposure_finder_begin(&finder, &found, 1000, 2000);
+    for (uint64_t time = 0; time < 3000; time++)
+        exposure_finder_see(&finder, &(struct raft_fact){.time = time}, NULL, 0);
+    exposure_finder_see_violation(&finder, &possible);
+    possible.order = 2500; /* No fault may come so late. */
+    exposure_finder_see_violation(&finder, &possible);
+    exposure_finder_fini(&finder);
+
+    assert_int_equal(found.count, 2);
+    for (uint32_t i = 0; i < 2; i++)
+        assert_true(found.exposure[i].time == 1500 && finder.source[i].process == 1 + i);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -188,6 +210,7 @@ int main(void)
         cmocka_unit_test(a_rule_that_every_run_breaks_leaves_most_runs_to_new_seeds),
         cmocka_unit_test(a_long_lag_without_a_snapshot_is_the_last),
         cmocka_unit_test(breaks_are_drawn_from_the_whole_period),
+        cmocka_unit_test(each_side_of_a_possible_violation_is_a_target),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
