@@ -32,6 +32,7 @@ struct blended {
 struct blend {
     struct join_result join;
     struct fact_sink to;
+    bool lacks_files; /* The adapter has read none, and so has missed the first configuration. */
     struct map processes;
     struct map wire_ids; /* by cluster and the state's id */
 };
@@ -58,6 +59,7 @@ struct blend *blend_open(struct store *s, struct join_result join, struct fact_s
         return NULL;
 
     struct blend *b = xmemdup(&(struct blend){.join = join, .to = to}, sizeof *b);
+    b->lacks_files = store_fact(s, JOIN_ASKED_FACT, NULL, 0);
     struct derived *rows = derived_open(s, DERIVED_JOIN);
     for (size_t i = 0; rows && i < processes; i++) {
         if (derived_next(rows, process[i].number, 0, &r) > 0 && r.length == sizeof(struct join_row))
@@ -130,7 +132,8 @@ static void vote_pass(const struct blend *b, const struct blended *p, struct raf
 /* An adapter reads each configuration with its index. The generic reader only infers one. */
 static void members_pass(const struct blend *b, struct blended *p, struct raft_fact *f)
 {
-    if (!f->text || (b->join.mode == JOIN_FULL && !protocol_is_generic(p->row.wire_protocol)))
+    const bool is_on_wire = !protocol_is_generic(p->row.wire_protocol) && !b->lacks_files;
+    if (!f->text || (b->join.mode == JOIN_FULL && is_on_wire))
         return;
     struct buffer text = {0};
     const char *at = f->text;

@@ -6,6 +6,8 @@
 #include "protocol/protocol.h"
 
 #define JOIN_FACT "source_join" /* of the run: its join_result */
+/* Of the run: an adapter has read no files, so probes have read the whole state for a join. */
+#define JOIN_ASKED_FACT "source_join_asked"
 
 /* The numbers of both enums are stored. */
 enum source {

@@ -119,10 +119,14 @@ static bool probes_drop(struct store *s)
     return derived_replace(s, DERIVED_NONE, NULL, 0, DROPPED_FACT, digest, NULL);
 }
 
+bool sources_are_joined(struct store *s)
+{
+    return chosen(s).join.mode == JOIN_FULL;
+}
+
 bool sources_drop_unjoined_probes(struct store *s)
 {
-    const struct choice c = chosen(s);
-    return c.has_probes && c.join.mode != JOIN_FULL && probes_drop(s);
+    return sources_use_probes(s) && !sources_are_joined(s) && probes_drop(s);
 }
 
 bool sources_drop_probes(struct store *s)

@@ -24,6 +24,7 @@ bool sources_derive(struct store *s, const struct source_hint *hint);
 bool sources_drop_probes(struct store *s);
 /* The same if they would replace the wire, and not join it. */
 bool sources_drop_unjoined_probes(struct store *s);
+bool sources_are_joined(struct store *s); /* The model gets both the state and the wire. */
 bool sources_use_probes(struct store *s);
 bool sources_use_lines(struct store *s);
 /* Whether the run has messages that were read by their field names, and no state. */
