@@ -11,6 +11,7 @@
 #include "probe/strays.h"
 #include "protocol/facts.h"
 #include "protocol/probed.h"
+#include "protocol/source_join.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "trace/slow.h"
@@ -322,7 +323,7 @@ bool probe_is_stale(const struct probe_request *r)
 struct finishing {
     const struct life *life;
     const struct nodes *moved; /* NULL: no member has moved */
-    bool is_whole, has_groups;
+    bool is_whole, has_groups, omits_messages;
     struct buffer out;
 };
 
@@ -331,6 +332,9 @@ static void fact_finish(void *context, const struct raft_fact *read)
 {
     struct finishing *f = context;
     struct raft_fact fact = *read;
+    if (f->omits_messages && fact_is_raft_message(read))
+        return;
+
     fact.protocol = f->is_whole ? PROBED_PROTOCOL : "mark";
     if (f->is_whole) {
         fact.group = f->has_groups ? f->life->group : 0;
@@ -381,7 +385,8 @@ static bool notes_store(struct store *s, const char *fact, const struct buffer *
 static bool facts_store(const struct probe_request *r, struct nodes *n, bool has_groups, struct drd_error *e)
 {
     struct derived_record *record = xcalloc(n->facts + r->processes + 1, sizeof *record);
-    struct finishing f = {.moved = moves_find(n) ? n : NULL, .has_groups = has_groups};
+    struct finishing f = {
+        .moved = moves_find(n) ? n : NULL, .has_groups = has_groups, .omits_messages = r->omits_messages};
     const int version = atoi(FACTS_VERSION);
     size_t count = 0;
     for (size_t i = 0; i < n->facts; i++) {

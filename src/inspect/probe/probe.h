@@ -20,6 +20,7 @@ struct probe_request {
     bool is_implicit;    /* The user did not ask for this replay: see replay_options. */
     const char *sought;  /* An entry with these bytes gets them as its text, instead of its start. May be NULL. */
     bool keeps_origins;  /* Questions may follow, so probe_apply also stores what they need: see probe/origins.h. */
+    bool omits_messages; /* Raft's messages are left to the adapters, and the state is to be joined with them. */
 };
 
 struct probe_summary {

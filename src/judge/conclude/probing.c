@@ -8,10 +8,10 @@
 #include "probe/probe.h"
 #include "protocol/plain_text.h"
 #include "protocol/probed.h"
+#include "protocol/source_join.h"
 #include "protocol/sources.h"
 #include "protocol/state.h"
 #include "protocol/watch.h"
-#include "raft/needs.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "store/redact.h"
@@ -20,9 +20,8 @@
 #include "util/text.h"
 #include "verdict/checked.h"
 
-#define FORMER_NAMES "probes_aliases"  /* of the run: its fingerprints with probed facts that were replaced */
-#define UNFIT_FACT "probes_unfit_2"    /* of the run: why no file for C applied. Raise the number with those files. */
-#define STATE_READ_FACT "probes_state" /* of the run: probes have replaced an adapter, to decide a possible finding */
+#define FORMER_NAMES "probes_aliases" /* of the run: its fingerprints with probed facts that were replaced */
+#define UNFIT_FACT "probes_unfit_2"   /* of the run: why no file for C applied. Raise the number with those files. */
 #define WATCH_IN_VAIN                                                                                                  \
     "--watch-state found no object with a term and a vote or a log; name the fields in drd.probes (docs/own-raft.md)"
 
@@ -177,43 +176,44 @@ static bool verifies_leader(const struct raft_model *m)
 
 /* ---- why a run is worth a replay ---- */
 
-/* The nodes' memory may show the harm of a broken rule, or the fact that a possible finding lacks. A violation that DRD
- * has seen needs neither, unless its cause is only possible. */
-static bool has_open_finding(const struct conclusion *c)
+static bool has_possible_violation(const struct raft_model *m)
 {
-    const struct verdict *v = &c->verdict;
-    const struct raft_break *b = v->cause.rule_break;
-    if (v->finding)
-        return !v->finding->seen || (b && b->likely);
-    return b != NULL;
+    const struct raft_finding *f = raft_finding_first(m);
+    return f && raft_finding_grade(m, f) == GRADE_POSSIBLE;
 }
 
+/* Beside a violation that DRD has seen, only its cause matters. */
+static bool has_possible_finding(const struct conclusion *c)
+{
+    const struct raft_model *m = c->model;
+    const struct raft_break *cause = c->verdict.cause.rule_break;
+    if (c->verdict.status == VERDICT_VIOLATED)
+        return cause && raft_break_grade(m, cause) == GRADE_POSSIBLE;
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
+        if (raft_break_grade(m, b) == GRADE_POSSIBLE)
+            return true;
+    }
+    return has_possible_violation(m);
+}
+
+/* The nodes' memory may show the fact that a possible finding lacks. It may also show a violation behind a failed test
+ * or a broken rule, because a partitioned node sends nothing. */
 static bool is_suspect(const struct conclusion *c)
 {
-    return has_open_finding(c) || (conclusion_is_red(c) && !c->verdict.finding);
+    const bool may_hide_violation = conclusion_is_red(c) || c->model->breaks;
+    return has_possible_finding(c) || (may_hide_violation && c->verdict.status != VERDICT_VIOLATED);
 }
 
-static bool has_read_files(const struct conclusion *c)
+/* Files show a node's log, term and members, so such a node lacks only its applies. They also lag behind its memory,
+ * which the rules about durability would take for a bug. */
+static bool lacks_whole_state(const struct conclusion *c, const struct probe_request *r)
 {
-    return c->verdict.record.evidence.writes;
-}
-
-/* The whole state replaces all that an adapter read of a node: its messages, its files and its clients. That must lose
- * no finding. Memory shows each violation of the logs and the leaders again, but it does not show each broken rule. */
-static bool may_replace_adapter(const struct conclusion *c)
-{
-    const unsigned in_memory = ((1u << SIGHTS) - 1) & ~(unsigned)(SIGHT_DISK | SIGHT_STATES | SIGHT_CLIENTS);
-    const struct raft_model *m = c->model;
-    for (const struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
-        if (raft_property_lacks(f->property, in_memory))
-            return false;
-    }
-    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
-        const bool may_lack_state = b->likely && !b->unrecorded && !has_read_files(c);
-        if (!may_lack_state || raft_class_lacks(b->class, in_memory))
-            return false;
-    }
-    return true;
+    bool has_adapter = false;
+    for (size_t i = 0; i < r->processes; i++)
+        has_adapter |= has_adapted_node(c->model, r->process[i].number);
+    const bool has_state = c->verdict.record.evidence.writes || c->hint.has_marks || sources_use_lines(r->store);
+    const bool can_join = has_adapter && !c->model->shared.processes;
+    return can_join && !has_state && has_possible_finding(c) && !store_fact(r->store, JOIN_ASKED_FACT, NULL, 0);
 }
 
 /* ---- which file, and how much of it ---- */
@@ -233,7 +233,7 @@ static bool c_library_extend(struct conclusion *c, const struct probe_request *r
     struct drd_error why = {0}, lack = {0};
     const bool is_stripped = !probe_debug_information_check(r, &lack);
     /* The types of a header may suffice. An adapter checks a passing run, so that attempt is for suspect runs. */
-    if (is_stripped && c->hint.has_wire && !conclusion_is_red(c) && !has_open_finding(c))
+    if (is_stripped && c->hint.has_wire && !conclusion_is_red(c) && !is_suspect(c))
         return false;
     if (conclusion_is_red(c) && sources_derive(r->store, &c->hint)) /* The messages give the former fingerprint. */
         return true;
@@ -257,29 +257,21 @@ static bool c_library_extend(struct conclusion *c, const struct probe_request *r
     return false;
 }
 
-static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigned wanted)
+/* Joins the nodes' whole state with the messages on the wire. The probes' own messages would replace those, and would
+ * hide a bug in the transport. False: the nodes do not match, so the stored facts must be replaced. */
+static bool state_join(const struct conclusion *c, struct store *s)
 {
-    struct verdict *v = &c->verdict;
-    const struct raft_model *m = c->model;
-    const bool is_probed = store_fact(r.store, PROBED_FACT, NULL, 0);
-    const bool is_unseen = !m->messages && !has_led(m);
-    const bool is_generic = sources_lack_state(r.store); /* Probes see more. */
-    const bool is_blind =
-        is_generic || (v->status == VERDICT_UNKNOWN && !v->finding && (is_unseen || m->shared.processes));
-    const bool wants_more = wanted & CONCLUSION_APPLIES || (wanted & CONCLUSION_READS && verifies_leader(m));
-    const bool lacks_applies = (is_suspect(c) || (wants_more && !v->finding)) && !v->record.evidence.applies;
-    const bool has_tests = has_test_program(m);
-    if (is_probed && !probe_is_stale(&r))
-        return false;
-    const bool wants_files = is_probed || is_blind || has_tests || lacks_applies;
-    const bool wants_c = wants_c_library(c, r.store);
-    if ((wants_files || wants_c) && probe_has_file(&r, PROBE_NEEDS_C_LIBRARY, NULL))
-        return wants_c && c_library_extend(c, &r);
-    if (!wants_files)
-        return false;
-    if (!probe_has_file(&r, is_probed || is_blind || has_tests ? PROBE_NEEDS_NODES : PROBE_NEEDS_APPLIES, NULL))
-        return false;
+    struct source_hint hint = c->hint;
+    hint.has_probed_state = true;
+    derived_replace(s, DERIVED_NONE, NULL, 0, JOIN_ASKED_FACT, "tried", NULL);
+    sources_derive(s, &hint);
+    return sources_are_joined(s);
+}
 
+/* `is_blind`: probes read the whole of each process, unless adapters have read it well. */
+static bool rest_read(struct conclusion *c, struct probe_request r, bool is_probed, bool is_blind, bool is_generic)
+{
+    const struct raft_model *m = c->model;
     bool *is_read = xcalloc(r.processes + 1, sizeof *is_read);
     for (size_t i = 0; i < r.processes; i++) {
         const uint32_t number = r.process[i].number;
@@ -295,32 +287,36 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
     return is_applied;
 }
 
-/* Reads the whole state of nodes that an adapter reads, to decide a possible finding. */
-static bool state_extend(struct conclusion *c, const struct probe_request *r)
+static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigned wanted)
 {
-    bool has_adapter = false;
-    for (size_t i = 0; i < r->processes; i++)
-        has_adapter |= has_adapted_node(c->model, r->process[i].number);
-    const bool has_state = c->hint.has_marks || sources_use_lines(r->store);
-    if (!has_adapter || has_state || !has_open_finding(c) || !may_replace_adapter(c))
+    struct verdict *v = &c->verdict;
+    const struct raft_model *m = c->model;
+    const bool is_probed = store_fact(r.store, PROBED_FACT, NULL, 0);
+    const bool is_unseen = !m->messages && !has_led(m);
+    const bool is_generic = sources_lack_state(r.store); /* Probes see more. */
+    const bool is_blind =
+        is_generic || (v->status == VERDICT_UNKNOWN && !m->findings && (is_unseen || m->shared.processes));
+    const bool wants_more = wanted & CONCLUSION_APPLIES || (wanted & CONCLUSION_READS && verifies_leader(m));
+    const bool lacks_applies = (is_suspect(c) || (wants_more && !m->findings)) && !v->record.evidence.applies;
+    const bool lacks_state = !is_generic && lacks_whole_state(c, &r);
+    if (is_probed && !lacks_state && !probe_is_stale(&r))
         return false;
-    const bool has_file = probe_has_file(r, PROBE_NEEDS_NODES, NULL) && !probe_has_file(r, PROBE_NEEDS_C_LIBRARY, NULL);
-    if (!has_file || store_fact(r->store, STATE_READ_FACT, NULL, 0) || !facts_read(c, r))
+    const bool wants_nodes = is_probed || is_blind || lacks_state || has_test_program(m);
+    const bool wants_files = wants_nodes || lacks_applies;
+    const bool wants_c = wants_c_library(c, r.store);
+    if ((wants_files || wants_c) && probe_has_file(&r, PROBE_NEEDS_C_LIBRARY, NULL))
+        return wants_c && (!is_probed || probe_is_stale(&r)) && c_library_extend(c, &r);
+    if (!wants_files || !probe_has_file(&r, wants_nodes ? PROBE_NEEDS_NODES : PROBE_NEEDS_APPLIES, NULL))
         return false;
 
-    char *unwatched = probe_notes(r->store, PROBE_NOTES_UNWATCHED);
-    if (*unwatched) /* The finding may be in the part that the probes missed, so it stays as it was. */
-        sources_drop_unjoined_probes(r->store);
-    free(unwatched);
-    return derived_replace(r->store, DERIVED_NONE, NULL, 0, STATE_READ_FACT, "yes", NULL);
-}
-
-/* If the nodes' files were read, their applies are mostly all that a finding lacks. */
-static bool library_extend(struct conclusion *c, const struct probe_request *r, unsigned wanted)
-{
-    if (has_read_files(c))
-        return shipped_extend(c, *r, wanted) || state_extend(c, r);
-    return state_extend(c, r) || shipped_extend(c, *r, wanted);
+    if (lacks_state || (store_fact(r.store, JOIN_ASKED_FACT, NULL, 0) && sources_are_joined(r.store))) {
+        struct probe_request of_state = r;
+        of_state.omits_messages = true;
+        const bool is_applied = facts_read(c, &of_state);
+        if (!is_applied || state_join(c, r.store))
+            return is_applied;
+    }
+    return rest_read(c, r, is_probed, is_blind, is_generic);
 }
 
 /* The user's own file always applies. If it does not fit, a run without probed facts still gets the shipped files. */
@@ -338,7 +334,7 @@ static bool files_extend(struct conclusion *c, const struct conclusion_run *run,
     const bool is_applied = r.text && (!is_probed || probe_is_stale(&r)) && facts_read(c, &r);
     free(own.text);
     r.text = NULL;
-    return is_applied || (!keeps_facts && library_extend(c, &r, wanted));
+    return is_applied || (!keeps_facts && shipped_extend(c, r, wanted));
 }
 
 static bool guess_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
@@ -349,9 +345,9 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
     const bool lacks_state = !c->model->nodes || has_test_program(c->model) || sources_lack_state(run->store);
     /* The guess does not know a library's habits. So it replaces a shipped file only if a failure has no cause, or if
      * a violation is only possible. */
-    const struct raft_finding *f = c->verdict.finding;
-    const bool is_unexplained = (conclusion_is_red(c) && !c->verdict.cause.rule_break) || (f && !f->seen);
-    const bool is_needed = lacks_state || (is_unexplained && verdict_gap(&c->verdict, GAP_C_LIBRARY));
+    const bool is_unexplained = conclusion_is_red(c) && !c->verdict.cause.rule_break;
+    const bool is_undecided = is_unexplained || has_possible_violation(c->model);
+    const bool is_needed = lacks_state || (is_undecided && verdict_gap(&c->verdict, GAP_C_LIBRARY));
     const bool is_applied = guessing_extend(c, &r, is_needed, guessing);
     progress_finish(&bar);
     if (is_applied && guessing->is_first_native)

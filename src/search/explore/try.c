@@ -337,7 +337,7 @@ static void look_end(void *context, const struct raft_model *model, uint64_t end
     look_shape(l, model);
     const struct raft_finding *violation = raft_finding_first(model);
     look_violation(l, violation);
-    if (violation && !violation->seen)
+    if (violation && raft_finding_grade(model, violation) == GRADE_POSSIBLE)
         look_possible(l, violation);
     for (size_t i = 0; i < model->breaks; i++) {
         const struct raft_break *b = &model->rule_break[i];
