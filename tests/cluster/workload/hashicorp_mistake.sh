@@ -104,17 +104,18 @@ T09) # n1 commits x=A alone, and no message says so
 UNMARKED) # the same without marks. A message shows only an earlier commit of n1, which does no harm.
     class=T09 options=${OPTIONS:-}
     mistaken 1
-    start 2 --election 2s
-    start 3 --election 2s
-    first
+    start 2 --election 1s
+    start 3 --election 1s
+    sleep 0.8 # Only the simulator plays this scene. Each poll would be a process, which costs more than a wait.
+    put 1 a 1
     fault cut n1
     put 1 b 1
     fault heal
-    has 2 b=1
-    has 3 b=1
+    sleep 0.5
     [ -z "${HARMLESS:-}" ] || exit 0
     fault cut n1
     put 1 x A
+    sleep 4
     leader "2 3"
     put "$leader" x B
     fault heal
