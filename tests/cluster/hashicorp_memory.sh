@@ -28,6 +28,7 @@ holds '.groups[0].kind == "violation"' "triage misses the violation"
 "$drd" explain --json --no-passing "$run" >"$dir/out" || true
 holds '.verdict.seen and .cause.class == "T09"' "explain misses the violation"
 holds '.cause.frames[0].function | endswith("recalculate")' "SOURCE is not the decision"
+# shellcheck disable=SC2016 # The variable is jq's.
 holds '(.cause.text | capture("committed index (?<i>[0-9]+)").i) as $index |
     any(.places[] | select(.role == "cause") | .lines[].values[]; .written == $index)' "the values are of another step"
 

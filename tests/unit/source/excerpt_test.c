@@ -4,7 +4,7 @@
 #include "lib/check.h"
 
 #define STORED(role)                                                                                                   \
-    "[{\"role\": \"" role "\", \"file\": \"raft.go\", \"line\": 7, \"process\": 1, \"replayed\": true, \"lines\": "   \
+    "[{\"role\": \"" role "\", \"file\": \"raft.go\", \"line\": 7, \"process\": 1, \"replayed\": true, \"lines\": "    \
     "[{\"line\": 7, \"text\": \"commit = index\", \"values\": [{\"name\": \"index\", \"value\": \"2\"}]}]}]"
 
 static const struct replay_frame place = {.file = "raft.go", .line = 7};
