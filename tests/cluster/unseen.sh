@@ -44,10 +44,10 @@ if grep -q "^NOT SEEN" "$dir/said"; then fail "all was seen"; fi
 lost n1
 explained 2 "$dir/lost.drd" "^VERDICT  *unknown: no violation was found, but" '^NOT SEEN  *the node with id "1" is not recorded'
 
-# what n2 did follows from what n3 says of it
+# Only n2's messages show that n3 committed the other entry, so the violation is only possible.
 lost n2
-explained 1 "$dir/lost.drd" "^VERDICT  *State Machine Safety violated .*(inferred)" "^CAUSE  *likely: n1, leader .*T07" \
-    "not certain: " "heard there, not recorded" '^NOT SEEN  *the node with id "2" is not recorded'
+explained 2 "$dir/lost.drd" "^VERDICT  *possible: State Machine Safety violated" "^RULE  *n1, leader .*T07" \
+    "not certain: DRD inferred the commits" "heard there, not recorded" '^NOT SEEN  *the node with id "2" is not recorded'
 
 # n3 may have voted or acknowledged as it should not
 lost n3
