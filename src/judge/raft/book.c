@@ -223,7 +223,7 @@ static struct raft_letter letter(const struct step *s, const struct raft_message
         .index = result ? m->match : m->prev_index, .log_term = m->prev_term, .commit = m->commit,
         .count = m->type == RAFT_INSTALL_SNAPSHOT ? 0 : m->entries, .thread = s->fact->thread,
         .success = m->success, .pre_vote = m->pre_vote, .snapshot = m->type == RAFT_INSTALL_SNAPSHOT,
-        .commit_only = m->commit_only,
+        .commit_only = m->commit_only, .queued = m->queued,
     };
 }
 
@@ -336,18 +336,13 @@ static void received(struct step *s, const struct raft_message *m)
         result_got(s, x, &l);
         break;
     case RAFT_OTHER:
-        x->has_opaque = true;
+        s->node->book.unread = l.at.order;
         if (m->success) /* the response to a heartbeat */
             x->responded = l.at.order;
         break;
     default:
         break;
     }
-}
-
-static bool is_queued(const struct raft_book *b, const struct raft_exchange *x, const struct raft_message *m)
-{
-    return m->queued || (x && x->append_sent.queued && x->append_sent.at.order > b->trigger.at.order);
 }
 
 /* A node may have refused an AppendEntries that seemed valid when it arrived. Its log ends at `last`. */
@@ -362,7 +357,6 @@ static void sent(struct step *s, const struct raft_message *m)
 {
     struct raft_exchange *x = book_make(s, m->to);
     struct raft_letter l = letter(s, m);
-    l.queued = is_queued(&s->node->book, x, m);
     if (m->type == RAFT_REQUEST_VOTE && !m->pre_vote)
         s->node->book.candidate = l;
     if (m->type == RAFT_REQUEST_VOTE && m->term > s->node->book.heard.term)
@@ -375,9 +369,11 @@ static void sent(struct step *s, const struct raft_message *m)
         term_announced(s, m->term);
     if (!x)
         return;
-    if (m->type == RAFT_APPEND_ENTRIES_RESULT && m->success)
-        x->has_opaque = false;
-    else if (m->type == RAFT_APPEND_ENTRIES_RESULT)
+    if (m->queued)
+        x->sent_late = l.at.order;
+    else
+        x->sent_at_once = l.at.order;
+    if (m->type == RAFT_APPEND_ENTRIES_RESULT && !m->success)
         s->node->book.rejected = l.at.order;
     if (m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT)
         x->append_sent = l;

@@ -24,8 +24,7 @@ struct raft_letter {
     uint32_t thread;
     bool success, pre_vote, snapshot; /* snapshot: InstallSnapshot */
     bool commit_only;        /* it names `commit`, and verifies nothing of the log */
-    bool queued;             /* AppendEntries sent: it may have been made before, as raft_message.queued says of it or of one before
-                                it, since which nothing was received */
+    bool queued;             /* as raft_message has it */
 };
 
 /* Between a node and the peer with this id; what the node sent and what it received, latest of each kind. */
@@ -42,7 +41,7 @@ struct raft_exchange {
                                          go on from there is not what was acknowledged before */
     uint64_t confirmed;               /* order at which the latest result received was sent by the peer; 0 unknown */
     uint64_t responded;               /* order of the latest response to AppendEntries, a heartbeat or a snapshot */
-    bool has_opaque;                  /* a message that may carry entries was not decoded, and no success was sent since */
+    uint64_t sent_late, sent_at_once; /* order of the latest message sent that may have waited, and of one that did not */
     struct raft_letter stale;         /* received: the one with the highest match of an earlier term than the node had */
 };
 
@@ -96,6 +95,8 @@ struct raft_book {
     struct raft_announcement announced[RAFT_ANNOUNCEMENTS]; /* latest first */
     uint64_t transferred;        /* the term for which a TimeoutNow asked it to stand; 0: none did */
     bool follows_snapshot;       /* its latest fact was a snapshot */
+    uint64_t unread;             /* order of the latest message received that is none of the paper's; 0: none */
+    uint64_t shortened;          /* order of the latest fact that showed a deletion or replacement of entries; 0: none */
     uint64_t fell;               /* order of the fact at which its term last went back; 0: never */
     struct raft_opaque {         /* raft/opaque.h */
         uint64_t end, term;      /* Unread messages may have let it commit the entries up to this index and term. */

@@ -239,6 +239,14 @@ void log_cut(struct raft_node *n, uint64_t last)
         n->applied = last;
 }
 
+/* The leader may have replaced any entry that is neither committed nor its own. */
+void log_forget_inferred(struct raft_node *n, uint64_t term)
+{
+    const struct raft_slot *last = raft_node_slot(n, n->last);
+    if (!n->own_log && !(last && last->variant->term == term))
+        log_cut(n, n->commit);
+}
+
 void log_restart(struct raft_node *n, uint64_t base)
 {
     pages_fini(&n->log);
@@ -258,6 +266,7 @@ static void log_replace(struct step *s, struct raft_slot *slot, struct raft_vari
                                                           .witness = *w, .variant = v, .old = &old});
     old.variant->replaced = *w;
     old.variant->replaced_by = v;
+    s->node->book.shortened = w->order;
     log_cut(s->node, v->index - 1);
 }
 
@@ -331,7 +340,8 @@ void log_commit_slot(struct step *s, struct raft_slot *slot, enum raft_how how, 
     if (!commit_is_news(slot, how))
         return;
     struct raft_witness w = step_witness(s, how, slot->witness.exact);
-    w.inferred = slot->earlier || !raft_witness_seen(&slot->witness);
+    const bool was_only_sent = slot->witness.how == RAFT_HOW_SENT && !raft_slot_is_seen(s->node, slot);
+    w.inferred = slot->earlier || !raft_witness_seen(&slot->witness) || was_only_sent;
     if (slot->committed.how == RAFT_HOW_NONE) {
         s->model->committed++;
         s->model->compared += v->committed.how != RAFT_HOW_NONE && v->committed.node != w.node;
@@ -422,6 +432,8 @@ void log_snapshot(struct step *s, uint64_t index, uint64_t term, enum raft_how h
         /* InstallSnapshot, receiver 6 and 7 (Figure 13): what follows stays only if the entry at `index` has the same
          * term. Where that is not known, what follows is not known either. */
         struct raft_slot *slot = raft_node_slot(n, index);
+        if (slot && slot->variant->term != term)
+            n->book.shortened = s->model->facts;
         if (slot && slot->variant->term == term)
             pages_keep(&n->log, index, n->last);
         else if (continues_snapshot(s, index, term))

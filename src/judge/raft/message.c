@@ -46,10 +46,10 @@ static bool log_end_is_known(struct step *s, const struct raft_message *m)
     if (fact_is_probed(s->fact)) /* The node may have started with a log that its probe file cannot read. */
         return false;
 
-    const struct raft_exchange *x = book_find(&n->book, m->from);
     const struct raft_term *t = raft_cluster_term(s->cluster, m->prev_term);
     bool is_recorded_term = t && t->votes && n->leading < m->prev_term;
-    return !n->own_log && n->incarnation == 1 && is_recorded_term && x && !x->has_opaque;
+    const bool is_heard = book_find(&n->book, m->from) && !log_may_have_changed(n);
+    return !n->own_log && n->incarnation == 1 && is_recorded_term && is_heard;
 }
 
 static bool leaves_gap(struct step *s, const struct raft_message *m)
@@ -95,7 +95,8 @@ static void pending_add(struct step *s, const struct raft_message *m, bool snaps
     struct raft_pending *p = &n->pending[n->pending_count++];
     *p = (struct raft_pending){.term = m->term, .previous = m->prev_index, .previous_term = m->prev_term,
                                .commit = m->commit, .at = step_witness(s, RAFT_HOW_HEARD, true), .snapshot = snapshot,
-                               .leaves_gap = leaves_gap(s, m), .entry = entry};
+                               .names_entry = snapshot || previous_names_entry(s), .leaves_gap = leaves_gap(s, m),
+                               .entry = entry};
     memcpy(p->leader, m->from, sizeof p->leader);
     for (size_t i = 0; i < m->entries; i++) {
         if (m->entry[i].index != m->prev_index + 1 + i)
@@ -111,7 +112,7 @@ static void pending_add(struct step *s, const struct raft_message *m, bool snaps
 static bool pending_consistent(struct raft_node *n, const struct raft_pending *p)
 {
     const struct raft_slot *slot = raft_node_slot(n, p->previous);
-    return !slot || slot->variant->term == p->previous_term;
+    return !slot || !p->names_entry || slot->variant->term == p->previous_term;
 }
 
 bool pending_replaces(struct raft_node *n, uint64_t index, uint64_t term)
@@ -135,7 +136,10 @@ static void pending_accept(struct step *s, const struct raft_pending *p, uint64_
 {
     struct raft_node *n = s->node;
     uint64_t verified = p->previous;
-    if (p->previous && !raft_node_slot(n, p->previous))
+    const bool lacks_previous = p->previous && !raft_node_slot(n, p->previous);
+    if (lacks_previous && node_conflict(n)) /* Its files lag, and still show the entries that it has replaced. */
+        return;
+    if (lacks_previous && p->names_entry)
         log_put(s, entry_find_term(s, p->previous, p->previous_term), RAFT_HOW_ACKNOWLEDGED, false);
     for (size_t i = 0; i < p->count && p->entry[i] && p->entry[i]->index <= last; i++) {
         const struct raft_slot *slot = raft_node_slot(n, p->entry[i]->index);
@@ -145,7 +149,30 @@ static void pending_accept(struct step *s, const struct raft_pending *p, uint64_
             log_put(s, p->entry[i], RAFT_HOW_ACKNOWLEDGED, p->entry[i]->digest != 0);
         verified = p->entry[i]->index;
     }
-    log_commit(s, p->commit < verified ? p->commit : verified, RAFT_HOW_FOLLOWED, p->term);
+    if (p->names_entry || verified > p->previous)
+        log_commit(s, MIN(p->commit, verified), RAFT_HOW_FOLLOWED, p->term);
+}
+
+/* A snapshot has only committed entries. A new leader begins after an entry of an earlier term, so a conflict there rather
+ * shows a follower that does not check it. */
+bool may_follow_snapshot(struct raft_node *n, const struct raft_pending *p)
+{
+    const bool is_first_contact = raft_node_slot(n, p->previous) && p->previous_term < p->term;
+    return log_may_have_changed(n) || (p->previous <= p->commit && !is_first_contact);
+}
+
+/* The node acknowledges the request up to `last`. If the inferred log lacks the entry before it, that log is wrong. */
+static void pending_acknowledge(struct step *s, const struct raft_pending *p, uint64_t last)
+{
+    struct raft_node *n = s->node;
+    const bool is_linked = is_expected(n, p->previous, p->previous_term);
+    if (!is_linked && p->previous > n->commit && may_follow_snapshot(n, p))
+        log_forget_inferred(n, p->term);
+    if (!n->own_log && !pending_consistent(n, p))
+        log_cut(n, p->previous - 1);
+    if (pending_consistent(n, p))
+        pending_accept(s, p, last);
+    n->answers.verified = MAX(n->answers.verified, p->at.order);
 }
 
 static bool pending_answered(const struct raft_pending *p, const struct raft_message *m)
@@ -175,13 +202,11 @@ static void sent_success(struct step *s, const struct raft_message *m)
         if (pending_answered(&p, m)) {
             if (p.snapshot)
                 log_snapshot(s, p.previous, p.previous_term, RAFT_HOW_ACKNOWLEDGED);
-            else if (pending_consistent(n, &p))
-                pending_accept(s, &p, UINT64_MAX);
-            else if (!n->own_log) /* it was rewritten unseen: what was inferred of it is void */
-                log_cut(n, p.previous - 1);
+            else
+                pending_acknowledge(s, &p, UINT64_MAX);
         } else if (p.term >= m->term) {
-            if (pending_begun(&p, m) && pending_consistent(n, &p))
-                pending_accept(s, &p, m->match);
+            if (pending_begun(&p, m))
+                pending_acknowledge(s, &p, m->match);
             n->pending[kept++] = p;
             continue;
         }
@@ -233,13 +258,22 @@ static void sent_result(struct step *s, const struct raft_message *m)
     answers->excused = MIN(answers->excused, answers->owed);
 }
 
+/* The leader holds this entry. If its inferred log does not, something unseen has changed that log. */
+static void inferred_log_check(struct step *s, const struct raft_message *m)
+{
+    if (m->prev_index > s->node->commit && !is_expected(s->node, m->prev_index, m->prev_term))
+        log_forget_inferred(s->node, m->term);
+}
+
 /* What a leader sends, it holds. A message that waited in a queue while the node learnt of a later term shows what its
  * log was, not what it is. */
 static void sent_append(struct step *s, const struct raft_message *m)
 {
     bool current = m->term >= s->node->bound;
     term_led(s, m->term, RAFT_HOW_SENT);
-    for (size_t i = 0; i <= m->entries; i++) {
+    if (current)
+        inferred_log_check(s, m);
+    for (size_t i = previous_names_entry(s) ? 0 : 1; i <= m->entries; i++) {
         bool exact = i && m->entry[i - 1].digest;
         struct raft_variant *v = i ? entry_find(s, m->entry[i - 1].index, &m->entry[i - 1])
                                    : entry_find_term(s, m->prev_index, m->prev_term);
@@ -266,6 +300,7 @@ static void sent_snapshot(struct step *s, const struct raft_message *m)
     entry_led(s, v, m->term, false);
     if (m->term < s->node->bound)
         return;
+    inferred_log_check(s, m);
     log_put(s, v, RAFT_HOW_SNAPSHOT, false);
     log_commit(s, m->prev_index, RAFT_HOW_SNAPSHOT, m->term);
 }
@@ -283,18 +318,24 @@ static void sent_vote(struct step *s, const struct raft_message *m)
 }
 
 /* Receiver 3: what the message contradicts is gone, or will be before the node speaks of it again. Where a node does not
- * show its own log, that is not waited for: its commit index may be seen before its answer. */
+ * show its own log, that is not waited for: its commit index may be seen before its answer. A file may show the deletion
+ * after any number of answers. */
 static void append_contradicts(struct step *s, const struct raft_message *m)
 {
     struct raft_node *n = s->node;
     const struct raft_slot *before = raft_node_slot(n, m->prev_index);
-    if (n->own_log || m->term < n->heard || (before && before->variant->term != m->prev_term))
+    if (m->term < n->heard || (before && before->variant->term != m->prev_term))
         return;
     for (size_t i = 0; i < m->entries; i++) {
         const struct raft_slot *slot = raft_node_slot(n, m->entry[i].index);
         if (!slot || slot->variant->term == m->entry[i].term)
             continue;
-        log_cut(n, m->entry[i].index - 1);
+        if (!n->own_log) {
+            log_cut(n, m->entry[i].index - 1);
+        } else if (!node_conflict(n) || m->entry[i].index < node_conflict(n)) {
+            n->answers.conflict = m->entry[i].index;
+            n->answers.conflict_term = slot->variant->term;
+        }
         return;
     }
 }

@@ -351,6 +351,7 @@ static void fact_truncate(struct step *s)
                                             .witness = step_witness(s, how_shown(s->fact), true)});
         old.variant->replaced = step_witness(s, how_shown(s->fact), true);
         old.variant->replaced_by = NULL;
+        n->book.shortened = s->model->facts;
     }
     log_cut(n, s->fact->index);
 }
@@ -544,6 +545,32 @@ static void step_again(struct step *s)
         slot_synced(s, slot);
 }
 
+static void step_take(struct step *s)
+{
+    entry_rematch(s);
+    rules_before(s);
+    if (s->fact->again)
+        step_again(s);
+    else if (fact_handlers[s->fact->kind])
+        fact_handlers[s->fact->kind](s);
+    if (!s->fact->again)
+        book_step(s);
+    raft_identity_step(s);
+    rules_after(s);
+    entries_settle(s->model, s->node->cluster);
+}
+
+/* An adapter knows only one connection, so the model finds the other messages that may have waited. */
+static void step_take_queued(struct step s)
+{
+    struct raft_fact fact = *s.fact;
+    struct raft_message message = *fact.message;
+    message.queued = true;
+    fact.message = &message;
+    s.fact = &fact;
+    step_take(&s);
+}
+
 int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
 {
     bool message = fact->kind == RAFT_FACT_SENT || fact->kind == RAFT_FACT_RECEIVED;
@@ -565,21 +592,12 @@ int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
     if (!n)
         return -1;
     struct step s = {.model = m, .node = n, .cluster = &m->cluster[n->cluster], .fact = fact};
-    if (message && fact->message->type < RAFT_CLIENT_REQUEST && s.cluster->stated_dialect.unchecked_messages) {
+    if (message && fact->message->type < RAFT_CLIENT_REQUEST && s.cluster->stated_dialect.unchecked_messages)
         guessed_message_see(&s);
-        return (int)(n - m->node);
-    }
-    entry_rematch(&s);
-    rules_before(&s);
-    if (fact->again)
-        step_again(&s);
-    else if (fact_handlers[fact->kind])
-        fact_handlers[fact->kind](&s);
-    if (!fact->again)
-        book_step(&s);
-    raft_identity_step(&s);
-    rules_after(&s);
-    entries_settle(m, n->cluster);
+    else if (fact->kind == RAFT_FACT_SENT && !fact->message->queued && message_may_have_waited(&s))
+        step_take_queued(s);
+    else
+        step_take(&s);
     return (int)(n - m->node);
 }
 

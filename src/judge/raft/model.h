@@ -69,6 +69,7 @@ struct raft_pending {
     struct raft_witness at;
     char leader[RAFT_NODE_NAME];
     bool snapshot;
+    bool names_entry; /* as previous_names_entry had it when the message arrived */
     bool leaves_gap; /* the node cannot have had the entry at `previous` when the message arrived */
     size_t count;
     struct raft_variant **entry;
@@ -79,6 +80,8 @@ struct raft_answers {
     uint64_t owed;
     uint64_t excused;           /* of those, the most that may be refusals if the inferred log is right */
     uint64_t denied, denied_at; /* for raft_node_denied: the index, and the order of the refusal */
+    uint64_t verified;          /* order at which the latest request arrived that the node has acknowledged */
+    uint64_t conflict, conflict_term; /* for node_conflict: the index, and the term of the node's entry */
 };
 
 struct raft_node {

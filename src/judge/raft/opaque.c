@@ -30,14 +30,6 @@ static void breaks_excuse(struct step *s)
     }
 }
 
-/* The leader may have replaced any entry that is neither committed nor its own. */
-static void inferred_log_cut(struct raft_node *n, uint64_t term)
-{
-    const struct raft_slot *last = raft_node_slot(n, n->last);
-    if (!n->own_log && !(last && last->variant->term == term))
-        log_cut(n, n->commit);
-}
-
 /* An acknowledgement of less may answer a request that was read together with the unread one. */
 static bool is_past_request(const struct raft_opaque *o, const struct raft_message *m)
 {
@@ -62,7 +54,7 @@ void opaque_step(struct step *s)
     b->opaque.may_change_log = true;
     b->offered = MAX(b->offered, m->match);
     if (m->term >= s->node->term)
-        inferred_log_cut(s->node, m->term);
+        log_forget_inferred(s->node, m->term);
     if (is_reply)
         breaks_excuse(s);
 }

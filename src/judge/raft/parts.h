@@ -41,6 +41,8 @@ bool slot_is_written_again(const struct step *s, const struct raft_slot *slot);
 uint64_t node_former_term(struct raft_node *n, uint64_t index);
 void log_cut(struct raft_node *n, uint64_t last); /* nothing after `last` remains */
 void log_restart(struct raft_node *n, uint64_t base); /* forget all; what comes begins after `base` */
+/* Something unseen may have changed the log for the leader of `term`. Forgets the inferred entries that this may have replaced. */
+void log_forget_inferred(struct raft_node *n, uint64_t term);
 void log_snapshot(struct step *s, uint64_t index, uint64_t term, enum raft_how how);
 /* The commit index is at least `commit`; it was so in `term` already (UINT64_MAX: unknown). */
 void log_commit(struct step *s, uint64_t commit, enum raft_how how, uint64_t term);
@@ -94,6 +96,19 @@ bool node_is_alone(const struct raft_node *n); /* it is the only voter of its la
 void guessed_message_see(struct step *s);
 void guessed_roles_check(struct raft_model *m); /* after the last fact */
 
+/* seen.c: what a message does not show. */
+
+/* Whether the message that the node is sending may have been made some time ago. The model then sets its `queued`. */
+bool message_may_have_waited(const struct step *s);
+/* Whether the message that the node is sending may have been made with entries that the node has deleted since. */
+bool message_is_outdated(const struct step *s);
+/* Whether prevLogIndex and prevLogTerm of the AppendEntries at hand are those of one entry. */
+bool previous_names_entry(struct step *s);
+/* Whether a message that was not read may have changed the log since the node last acknowledged a request. */
+bool log_may_have_changed(const struct raft_node *n);
+/* The first entry that a leader has told the node to delete, and that its own log still shows. 0: none. */
+uint64_t node_conflict(struct raft_node *n);
+
 /* message.c */
 void message_sent(struct step *s);
 void message_received(struct step *s);
@@ -101,6 +116,8 @@ void pending_drop(struct raft_node *n); /* forget what is not answered */
 /* Whether the node has this entry from a message that takes the place of entries up to there which its log was last seen to hold: one may
  * apply what is committed before it has written it. */
 bool pending_replaces(struct raft_node *n, uint64_t index, uint64_t term);
+/* Whether the entry before those of the request can have come with a snapshot that DRD has not read. */
+bool may_follow_snapshot(struct raft_node *n, const struct raft_pending *p);
 void node_bound(struct raft_node *n, uint64_t term); /* it has this term, or a later one */
 
 /* What to call the peer with this id: the node's name where it is recorded, else the id. */

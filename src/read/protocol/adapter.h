@@ -41,6 +41,7 @@ struct way {
     unsigned told_of;      /* the message at hand: Raft messages told of it so far */
     uint64_t begun;        /* the message at hand: sequence number of the event that brought its first byte */
     bool appended;         /* an AppendEntries was told */
+    bool has_rpc;          /* any message of the paper was told */
 };
 
 struct protocol_adapter {

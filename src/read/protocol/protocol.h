@@ -130,7 +130,7 @@ struct raft_message {
                              looks at no term in this one, but in the next of another kind */
     bool commit_only;     /* AppendEntries: a heartbeat that says nothing of the log, and of `commit` no more than what the
                              receiver has acknowledged. RAFT_OTHER: it names `commit`, and verifies nothing of the log */
-    bool queued;          /* AppendEntries: it may have been made some time before it was sent, so that what its sender heard
+    bool queued;          /* it may have been made some time before it was sent, so that what its sender heard
                              meanwhile is not in it */
     bool diverges;        /* with `commit_only`: the leader's log has no entry of `prev_term` or earlier after index `match`,
                              and none of the receiver's later terms. The receiver deletes such entries */

@@ -239,10 +239,11 @@ static bool is_between_processes(const struct flow_end *end)
 
 /* It may have been made some time before: the first goes out when the connection is there, and one that goes out piece by piece when there is
  * room for it. Those behind it wait as well. */
-static bool has_waited(struct way *way, const struct flow_at *at)
+static bool has_waited(struct way *way, const struct raft_message *m, const struct flow_at *at)
 {
-    bool is_first = !way->appended;
-    way->appended = true;
+    const bool is_append = m->type == RAFT_APPEND_ENTRIES, is_first = is_append ? !way->appended : !way->has_rpc;
+    way->appended |= is_append;
+    way->has_rpc = true;
     return is_first || way->begun != at->sequence;
 }
 
@@ -279,7 +280,7 @@ void walk_message(struct walk *w, struct way *way, const struct flow_at *at, str
         node->has_peer = is_between_processes(way->end);
     /* A server reaches itself if it dials a peer at a loopback address. That makes it no second node. */
     fact.inside = fact.inside && !walk_is_lone(w, at->process);
-    if (sent && way->end && m->type == RAFT_APPEND_ENTRIES && has_waited(way, at))
+    if (sent && way->end && m->type < RAFT_OTHER && has_waited(way, m, at))
         m->queued = true;
     m->length = length;
     m->id = message_id(way);

@@ -135,8 +135,7 @@ static const struct raft_slot *previous_slot(struct raft_node *n, const struct r
         return own_slot(n, p->previous);
 
     const struct raft_slot *slot = raft_node_slot(n, p->previous);
-    const struct raft_exchange *x = book_find(&n->book, p->leader);
-    return slot && !slot->earlier && x && !x->has_opaque ? slot : NULL;
+    return slot && !slot->earlier && p->names_entry && !may_follow_snapshot(n, p) ? slot : NULL;
 }
 
 /* Whether the log lacks the entry that must precede the message's entries. */
@@ -189,11 +188,9 @@ static void report_inconsistent(struct step *s, const struct raft_pending *p)
     struct raft_break *b = break_at_receipt(s, RAFT_T17, p, first_unverified(s, p), p->leader);
     break_text(b, "accepted", "{} accepted AppendEntries after index {} of term {}; its own log has term {} there",
                say_subject(n->name), say_index(p->previous), say_term(p->previous_term), say_term(slot->variant->term));
-    break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(p->previous),
-                 say_term(slot->variant->term));
+    break_holds(b, n, slot);
     if (b && !n->own_log) {
         b->harmless = true;
-        break_likely(b, "its log was not seen, only its messages");
     } else if (s->fact->kind == RAFT_FACT_SENT && p->count && s->fact->message->match != pending_end(p)) {
         break_or(b, RAFT_T12, "it may have rejected the entries and reported success");
     }
@@ -272,7 +269,7 @@ static void report_conflict(struct step *s, struct conflict *c, const struct raf
     break_text(b, "kept", "{} accepted index {} of term {} from {}, but kept its own entry of term {} there",
                say_subject(n->name), say_index(first), say_term(p->entry[first - p->previous - 1]->term),
                say_node(step_peer(s, p->leader)), say_term(c->own_term));
-    break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(first), say_term(c->own_term));
+    break_holds(b, n, slot);
     if (!c->is_confirmed)
         break_or(b, RAFT_T05, "it may have replaced the entry in memory, and answered before writing it");
 }
@@ -410,7 +407,8 @@ static bool is_for(const struct raft_pending *p, const struct raft_message *m)
 }
 
 /* Returns the message that the result accepts, if the log contradicts every message that it may answer. Some libraries
- * acknowledge the end of their own log, or less than they got; that is taken for an answer to the latest message. */
+ * acknowledge the end of their own log, or less than they got; that is taken for an answer to the latest message. A
+ * result that has waited may answer any earlier one. */
 static const struct raft_pending *accepted_wrongly(struct raft_node *n, const struct raft_message *m)
 {
     const struct raft_pending *found = NULL;
@@ -418,8 +416,8 @@ static const struct raft_pending *accepted_wrongly(struct raft_node *n, const st
         const struct raft_pending *p = &n->pending[i];
         if (p->snapshot)
             return NULL;
-        bool is_latest = i + 1 == n->pending_count;
-        if (!is_for(p, m) || (m->match != pending_end(p) && (!is_latest || m->match < p->previous)))
+        bool may_be_answered = (m->queued || i + 1 == n->pending_count) && m->match >= p->previous;
+        if (!is_for(p, m) || (m->match != pending_end(p) && !may_be_answered))
             continue;
 
         uint64_t conflict = first_conflict(n, p);
@@ -434,7 +432,7 @@ static const struct raft_pending *accepted_wrongly(struct raft_node *n, const st
 static void check_accepted(struct step *s, struct conflict *c, const struct raft_message *m)
 {
     struct raft_node *n = s->node;
-    if (m->term < n->heard || conflict_is_open(n, c))
+    if (m->term < n->heard || message_is_outdated(s) || conflict_is_open(n, c))
         return; /* a later leader may have changed the log since; an open conflict explains what follows */
 
     const struct raft_pending *p = accepted_wrongly(n, m);

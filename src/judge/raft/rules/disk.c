@@ -110,7 +110,7 @@ static bool may_skip_sync(const struct step *s)
 
 static void check_append_result(struct step *s, struct disk *d, const struct raft_message *m)
 {
-    if (may_skip_sync(s))
+    if (may_skip_sync(s) || message_is_outdated(s))
         return;
     uint64_t index = m->match && s->node->disk ? not_durable(s->node, m->match) : 0;
     if (m->success && d->compacted.index && m->match >= d->compacted.index)
@@ -174,7 +174,7 @@ static void check_vote(struct step *s, struct disk *d, const struct raft_message
 
 static void check_request_vote(struct step *s, struct disk *d, const struct raft_message *m)
 {
-    uint64_t index = s->node->disk ? not_durable(s->node, m->prev_index) : 0;
+    uint64_t index = s->node->disk && !message_is_outdated(s) ? not_durable(s->node, m->prev_index) : 0;
     if (m->pre_vote)
         return;
     if (index && restart_brought_back(s, d, m, index))

@@ -1,6 +1,7 @@
 /* What a node may do to its log: T10, T11, T16, T17, T20. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "protocol/probed.h"
 #include "raft/rules/families.h"
@@ -13,7 +14,8 @@ struct append {
     struct raft_witness at; /* how is RAFT_HOW_NONE: none */
     uint64_t term, previous, previous_term;
     char leader[RAFT_NODE_NAME];
-    bool snapshot, answered;
+    bool snapshot;
+    bool is_had_seen;       /* snapshot: `had_term` is not only inferred */
     uint64_t had_term;      /* snapshot: of the entry that the node's log had at its end; 0 none, or not known */
     uint64_t had_last;      /* snapshot: where the node's log ended */
     size_t count;           /* that it carries; kept: the first TERMS_KEPT */
@@ -24,6 +26,7 @@ struct append {
 struct install {
     struct raft_witness at, received;
     uint64_t index, term, had_term, had_last;
+    bool is_had_seen;
 };
 
 /* A snapshot that a node was sent and has written: its state is that of the snapshot from then on. */
@@ -40,7 +43,6 @@ struct divergence {
 
 struct journal {
     struct append append;  /* the latest */
-    struct append carried; /* the latest before it that carried entries, if it does not: they may be read in one go */
     struct install install;
     struct state state;
     struct divergence divergence;
@@ -62,23 +64,13 @@ static void append_keep(struct step *s, struct append *a, const struct raft_mess
                          .terms = a->terms};
     memcpy(a->leader, m->from, sizeof a->leader);
     const struct raft_slot *slot = a->snapshot ? raft_node_slot(s->node, m->prev_index) : NULL;
-    if (slot)
-        a->had_term = slot->variant->term;
+    a->had_term = slot ? slot->variant->term : 0;
+    a->is_had_seen = slot && raft_slot_is_seen(s->node, slot);
     a->had_last = s->node->last;
     if (m->entries > TERMS_KEPT)
         raft_model_bound(s->model, TERMS_KEPT, "entries of an AppendEntries");
     for (size_t i = 0; i < m->entries && i < TERMS_KEPT; i++)
         a->terms[i] = m->entry[i].term;
-}
-
-static void append_next(struct step *s, struct journal *j, const struct raft_message *m)
-{
-    if (!m->entries && j->append.count && !j->append.answered) {
-        struct append last = j->append;
-        j->append = j->carried;
-        j->carried = last;
-    }
-    append_keep(s, &j->append, m);
 }
 
 /* The first index at which the node's log holds another entry than the message: 0 none. */
@@ -115,9 +107,7 @@ static void leader_truncates(struct step *s, uint64_t index)
         break_lower(s, RAFT_T20, RAFT_SPOILS_LOG, index);
     break_text(b, "leader", "{}, leader of term {}, deleted or overwrote its own log from index {} on",
                say_subject(s->node->name), say_term(s->node->leading), say_index(index));
-    if (b && slot)
-        break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(index),
-                     say_term(slot->variant->term));
+    break_holds(b, s->node, slot);
 }
 
 /* Nobody has sent it anything since it asked for votes, nor as leader of that term: it deletes as the leader that it has just become. Of the same shape
@@ -130,9 +120,7 @@ static void candidate_truncates(struct step *s, uint64_t index)
     break_text(b, "leader", "{} deleted its own log from index {} on after its campaign for term {}, without a "
                             "request from a leader",
                say_subject(s->node->name), say_index(index), say_term(asked->term));
-    if (b && slot)
-        break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(index),
-                     say_term(slot->variant->term));
+    break_holds(b, s->node, slot);
     if (b)
         break_reason(b, &asked->at, "asks for votes in term {}", say_term(asked->term));
 }
@@ -193,6 +181,9 @@ static void check_truncate(struct step *s, const struct journal *j, uint64_t fir
     const struct append *a = &j->append;
     if (!slot || slot->earlier || s->fact->loaded || s->fact->again || obeys_old_leader(s))
         return;
+    const uint64_t told = node_conflict(s->node);
+    if (told && told <= first) /* The write may have waited for the disk, even until the node leads. */
+        return;
     if (node_leads(s->node)) {
         leader_truncates(s, first);
         return;
@@ -206,7 +197,7 @@ static void check_truncate(struct step *s, const struct journal *j, uint64_t fir
     if (a->at.how == RAFT_HOW_NONE || a->snapshot || a->count > TERMS_KEPT || a->at.process != s->fact->process)
         return;
     uint64_t conflict = append_conflict(s->node, a);
-    if (asks_for(s, a, slot, first) || asks_for(s, &j->carried, slot, first) || pending_asks_for(s->node, slot, first))
+    if (asks_for(s, a, slot, first) || pending_asks_for(s->node, slot, first))
         return;
     const struct divergence *d = &j->divergence;
     const bool has_diverged = d->is_told && (first > d->index || slot->variant->term > d->term);
@@ -220,9 +211,7 @@ static void check_truncate(struct step *s, const struct journal *j, uint64_t fir
         break_text(b, "truncated",
                    "{} deleted its log from index {} on; no received entry conflicted with its log",
                    say_subject(s->node->name), say_index(first));
-    if (b)
-        break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(first),
-                     say_term(slot->variant->term));
+    break_holds(b, s->node, slot);
     reason_of_append(s, b, a);
 }
 
@@ -365,6 +354,8 @@ static void check_sent_entries(struct step *s, const struct raft_message *m)
                    "entry there",
                    say_subject(s->node->name), say_term(m->term), say_node(step_peer(s, m->to)), say_term(e->term),
                    say_index(e->index));
+    if (!slot || !raft_slot_is_seen(s->node, slot))
+        break_infers_log(b, s->node);
     if (b && own_entry(slot))
         break_reason(b, &slot->witness, "has a different entry at index {} (term {})", say_index(e->index),
                      say_term(slot->variant->term));
@@ -397,6 +388,8 @@ static void check_snapshot_term(struct step *s, uint64_t index, uint64_t term)
     break_text(b, "snapshot-term", "{} labelled a snapshot with index {} and term {}; its entry there has term {}",
                say_subject(s->node->name), say_index(index), say_term(term), say_term(slot->variant->term));
     break_or(b, RAFT_T16, "the index may be wrong instead of the term");
+    if (!raft_slot_is_seen(s->node, slot))
+        break_infers_log(b, s->node);
 }
 
 /* Whether the candidate's log held an entry of an earlier term at `index` when it asked for votes. */
@@ -451,15 +444,13 @@ static void check_sent(struct step *s)
     check_sent_gap(s, m);
     if (check_sent_over_own_log(s, m))
         return;
-    if (m->prev_index && own_entry(slot) && slot->variant->term != m->prev_term) {
+    if (own_entry(slot) && slot->variant->term != m->prev_term && previous_names_entry(s)) {
         struct raft_break *b = break_add(s, RAFT_T17, RAFT_SPOILS_LOG, m->term, m->prev_index, m->to);
         break_text(b, "previous",
                    "{}, leader of term {}, sent {} AppendEntries with prevLogIndex {} and prevLogTerm {}",
                    say_subject(s->node->name), say_term(m->term), say_node(step_peer(s, m->to)),
                    say_index(m->prev_index), say_term(m->prev_term));
-        if (b && slot)
-            break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(m->prev_index),
-                         say_term(slot->variant->term));
+        break_holds(b, s->node, slot);
         return;
     }
     check_sent_entries(s, m);
@@ -489,9 +480,9 @@ static void check_acknowledged(struct step *s)
                "not hold its entry",
                say_subject(s->node->name), say_index(m->match), say_node(step_peer(s, m->to)), say_term(m->term),
                say_index(x->append_got.index + x->append_got.count), say_node(step_peer(s, m->to)));
-    if (b)
-        break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(m->match),
-                     say_term(slot->variant->term));
+    break_holds(b, s->node, slot);
+    if (theirs ? !raft_slot_is_seen(leader, theirs) : !leader->own_log)
+        break_infers_log(b, leader);
     break_reason(b, &x->append_got.at, "gets AppendEntries of term {} from {}: prevLogIndex {}, {} {}",
                  say_term(x->append_got.term), say_node(step_peer(s, x->id)), say_index(x->append_got.index),
                  say_number(x->append_got.count), say_text(x->append_got.count == 1 ? "entry" : "entries"));
@@ -510,7 +501,8 @@ static void install_begins(struct step *s, struct journal *j)
     if (!result || !m->success || !tail_must_go(a) || a->term != m->term || a->had_last <= a->previous)
         return;
     j->install = (struct install){.at = step_witness(s, RAFT_HOW_SENT, true), .received = a->at, .index = a->previous,
-                                  .term = a->previous_term, .had_term = a->had_term, .had_last = a->had_last};
+                                  .term = a->previous_term, .had_term = a->had_term, .had_last = a->had_last,
+                                  .is_had_seen = a->is_had_seen};
 }
 
 static bool installing(const struct append *a, uint64_t index)
@@ -565,6 +557,8 @@ static void check_tail_kept(struct step *s, struct journal *j, uint64_t last, en
         return;
     struct raft_witness shows = b->at;
     b->at = i->at;
+    if (!i->is_had_seen)
+        break_infers_log(b, s->node);
     break_reason(b, &i->received, "gets a snapshot up to index {} of term {}", say_index(i->index), say_term(i->term));
     if (s->fact->message->type == RAFT_APPEND_ENTRIES_RESULT)
         break_reason(b, &shows, "rejects the entries after the snapshot, and reports that its log ends at index {}",
@@ -609,6 +603,9 @@ static void check_snapshot_back(struct step *s, const struct journal *j)
     struct raft_break *b = break_add(s, RAFT_T16, RAFT_SPOILS_LOG, j->append.term, f->index + 1, "older");
     break_text(b, "older", "{} installed a snapshot up to index {} when it had committed up to index {}",
                say_subject(n->name), say_index(f->index), say_index(had));
+    const struct raft_slot *next = raft_node_slot(s->node, f->index + 1);
+    if (next && next->committed.how == RAFT_HOW_FOLLOWED && MAX(n->stated_commit[0], n->stated_commit[1]) <= f->index)
+        break_likely(b, "its commit index is inferred from the messages that it acknowledged; instrumentation would show it");
     reason_of_append(s, b, &j->append);
 }
 
@@ -686,14 +683,10 @@ static void before_message(struct step *s, struct journal *j)
     if (s->fact->kind == RAFT_FACT_RECEIVED) {
         bool tells = m->type == RAFT_APPEND_ENTRIES && !m->commit_only;
         if ((tells || m->type == RAFT_INSTALL_SNAPSHOT) && m->term >= s->node->bound)
-            append_next(s, j, m);
+            append_keep(s, &j->append, m);
         if (m->type == RAFT_APPEND_ENTRIES && m->term >= s->node->bound && (tells || m->diverges))
             j->divergence = (struct divergence){m->diverges, m->match, m->prev_term};
         return;
-    }
-    if (m->type == RAFT_APPEND_ENTRIES_RESULT) {
-        j->carried.at.how = RAFT_HOW_NONE; /* all that was read in one go is done */
-        j->append.answered = true;
     }
     check_sent(s);
     check_acknowledged(s);
@@ -744,11 +737,9 @@ static void restart(struct step *s, void *state)
 {
     struct journal *j = journal_of(s, state);
     if (j)
-        j->append.at.how = j->carried.at.how = j->install.at.how = j->state.at.how = RAFT_HOW_NONE;
-    if (j && s->node->is_retired) { /* The caller zeroes the journal. */
+        j->append.at.how = j->install.at.how = j->state.at.how = RAFT_HOW_NONE;
+    if (j && s->node->is_retired) /* The caller zeroes the journal. */
         free(j->append.terms);
-        free(j->carried.terms);
-    }
 }
 
 static void fini(void *state)
@@ -757,7 +748,6 @@ static void fini(void *state)
     for (size_t i = 0; i < all->count; i++) {
         struct journal *j = all->item[i];
         free(j ? j->append.terms : NULL);
-        free(j ? j->carried.terms : NULL);
     }
 }
 

@@ -1,7 +1,6 @@
 /* Elections compare logs by their last entries (section 5.4.1). These rules find a log whose last entry misleads: T03,
  * T14. */
-#include "raft/parts.h"
-#include "raft/rule.h"
+#include "raft/rules/families.h"
 
 struct log_end {
     uint64_t descent; /* first index read back whose term is lower than that of the entry before it; 0: none */
@@ -50,12 +49,7 @@ static void check_request_vote(struct step *s, struct log_end *end, const struct
                "{} asked for votes in term {} with lastLogTerm {}, but its entry at index {} has term {}",
                say_subject(n->name), say_term(m->term), say_term(m->prev_term), say_index(m->prev_index),
                say_term(slot->variant->term));
-    break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(m->prev_index),
-                 say_term(slot->variant->term));
-    if (!is_seen)
-        break_likely(
-            b, "the log of {} is inferred from its acknowledgements; its files, or instrumentation, would confirm it",
-            say_node(n->name));
+    break_holds(b, n, slot);
 }
 
 static bool would_have_voted(struct raft_node *voter, const struct log_end *end)

@@ -4,8 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "raft/parts.h"
-#include "raft/rule.h"
+#include "raft/rules/families.h"
 
 /* The latest InstallSnapshot that a node received. */
 struct offer {
@@ -93,7 +92,7 @@ static void check_taken(struct step *s)
     b->harmless = true;
     break_text(b, "uncommitted", "{} took a snapshot up to index {} of term {}, which was not committed",
                say_subject(n->name), say_index(f->index), say_term(f->term));
-    break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(f->index), say_term(f->term));
+    break_holds(b, n, slot);
     if (suspects_commit)
         break_or(b, RAFT_T16, "the snapshot may name a later index than its state has reached");
     else
@@ -124,8 +123,7 @@ static void check_acknowledged(struct step *s, const struct offer *offer)
     break_text(b, "ignored",
                "{} acknowledged a snapshot up to index {} of term {}, but kept its own entry of term {} there",
                say_subject(n->name), say_index(offer->index), say_term(offer->log_term), say_term(slot->variant->term));
-    break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(offer->index),
-                 say_term(slot->variant->term));
+    break_holds(b, n, slot);
 
     if (n->commit >= offer->index) {
         /* It decided before it committed its own entries, and so before it replied. */

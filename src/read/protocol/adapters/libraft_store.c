@@ -488,15 +488,16 @@ void libraft_renamed(void *pointer, struct walk *w, const char *from, const char
     }
 }
 
-/* A closed segment goes when a snapshot covers it, or when the log is truncated at or before its first entry. */
+/* A closed segment goes when a snapshot covers it, or when the log is truncated at or before its first entry. A
+ * leader's snapshot replaces all segments, also those that reach past it, and the log goes on after the snapshot. */
 void libraft_removed(void *pointer, struct walk *w, const char *path, const struct flow_at *at)
 {
     struct name n = name_parse(text_base_name(path));
     struct directory *d = n.kind == NAME_CLOSED && !n.temporary ? directory_of(pointer, path, false) : NULL;
     if (d && !is_server(d, at))
         d->known = false; /* the next process that lists the directory says what is left */
-    else if (d && d->known && n.first > d->snapshot && n.last <= d->last)
-        truncated(w, d, n.first - 1, at);
+    else if (d && d->known && n.last > d->snapshot && n.last <= d->last)
+        truncated(w, d, n.first > d->snapshot ? n.first - 1 : d->snapshot, at);
 }
 
 static struct directory *listed_directory(struct state *s, const char *path)

@@ -461,6 +461,7 @@ struct file {
     uint64_t next; /* offset where the next byte must come */
     uint64_t term; /* of the last record that had one */
     uint32_t writer; /* the process that wrote last */
+    bool is_copying; /* It has written a header, and only entries since. */
 };
 
 static bool file_mine(const struct flow_write *w)
@@ -582,7 +583,7 @@ static void file_hold(struct file *f, const uint8_t *data, size_t length)
 }
 
 /* Facts of the records that are complete now. */
-static void file_records(struct walk *w, struct file *f)
+static void file_records(struct walk *w, struct file *f, bool is_write)
 {
     size_t used = 0, n, body;
     uint8_t *base = f->held;
@@ -593,8 +594,11 @@ static void file_records(struct walk *w, struct file *f)
             break;
         }
         json_t *record = json_loadb((const char *)f->held + body, n - body, JSON_REJECT_DUPLICATES, NULL);
+        /* A new file gets the old entries first, and the current term after them (raft_write_snapshot). */
+        uint64_t no_term = UINT64_MAX;
+        f->is_copying = json_object_get(record, "index") ? f->is_copying : is_write && json_object_get(record, "server_id");
         if (record)
-            ovsdb_record_facts(w, &f->term, record);
+            ovsdb_record_facts(w, f->is_copying ? &no_term : &f->term, record);
         json_decref(record);
         used += n;
         f->held = base + used;
@@ -624,6 +628,7 @@ static void resumed_put(struct state *s, const struct flow_write *read, uint64_t
 static void file_resume(struct state *s, struct file *f, const struct flow_write *write)
 {
     const char *path = write->file->path;
+    f->is_copying = false;
     const struct resumed *r = f->writer ? map_get(&s->resumed, map_text_key(path)) : NULL;
     if (r && r->process == write->done.process)
         f->term = r->term;
@@ -639,7 +644,7 @@ static void file_write(void *state, struct walk *w, void *pointer, const struct 
         f->length = 0; /* the log was cut, or its beginning was not seen */
     f->next = write->offset + write->length;
     file_hold(f, write->data, write->length);
-    file_records(w, f);
+    file_records(w, f, true);
 }
 
 /* At its start a server looks at the beginning several times before it reads on. What only reads is ovsdb-tool, or somebody's
@@ -657,7 +662,7 @@ static void file_read(void *state, struct walk *w, void *pointer, const struct f
     size_t skip = (size_t)(f->next - read->offset);
     f->next = end;
     file_hold(f, read->data + skip, read->length - skip);
-    file_records(w, f);
+    file_records(w, f, false);
     resumed_put(state, read, f->term);
 }
 
