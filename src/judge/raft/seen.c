@@ -55,12 +55,15 @@ bool message_may_have_waited(const struct step *s)
     return x && x->sent_late > s->node->book.trigger.at.order;
 }
 
-/* Only the messages to one peer keep their order, so this one is no older than the last that left at once. */
+/* Only the messages to one peer keep their order, so this one is no older than the last that left at once. After it was
+ * made, only a leader of its term or a later one can have asked for a deletion. */
 bool message_is_outdated(const struct step *s)
 {
     assert(s->fact->kind == RAFT_FACT_SENT);
-    const struct raft_exchange *x = book_find(&s->node->book, s->fact->message->to);
-    return s->fact->message->queued && s->node->book.shortened > (x ? x->sent_at_once : 0);
+    const struct raft_message *m = s->fact->message;
+    const struct raft_book *book = &s->node->book;
+    const struct raft_exchange *x = book_find(book, m->to);
+    return m->queued && book->heard.term >= m->term && book->shortened > (x ? x->sent_at_once : 0);
 }
 
 /* A leader does not know the terms inside its snapshot. There ovsdb-server sends the snapshot's term, and NuRaft sends

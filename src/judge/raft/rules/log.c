@@ -354,7 +354,7 @@ static void check_sent_entries(struct step *s, const struct raft_message *m)
                    "entry there",
                    say_subject(s->node->name), say_term(m->term), say_node(step_peer(s, m->to)), say_term(e->term),
                    say_index(e->index));
-    if (!slot || !raft_slot_is_seen(s->node, slot))
+    if (own_entry(slot) && !raft_slot_is_seen(s->node, slot))
         break_infers_log(b, s->node);
     if (b && own_entry(slot))
         break_reason(b, &slot->witness, "has a different entry at index {} (term {})", say_index(e->index),
