@@ -6,12 +6,15 @@
 #                                         KEEP=DIR for the runs with a false alarm; SCENES=yes: behind them the scenes of
 #                                         tests/cluster/raftkv, which are hard on a server that makes no mistake too;
 #                                         FROM=DIR: no new runs, but those there, PROGRAM-*.drd;
+#                                         FOUND=FILE gets a line "RUN PROGRAM GRADE FINDING" for each true finding;
+#                                         OUTCOMES=yes: a run that does not pass, and has no violation, is a finding too;
 #                                         LIMIT: seconds that a run may take (120);
 #                                         SIMULATED=yes: runs of the simulated world, of the workloads explore_PROGRAM.sh
 # A program is a workload of tests/cluster: raftkv, ovsdb, pysyncobj, libraft, dqlite, etcd, hashicorp, and consul, nomad, seaweedfs and
 # seaweedfs_hashicorp where these are installed. "read": the least share of the bytes of known protocols that was read in a run.
 # Rules that these programs break in earnest stand in true_breaks, each with what it is and where that is to be read. They are
-# counted apart ("true"); whatever is not there word for word is an alarm.
+# counted apart ("true"); whatever is not there word for word is an alarm. A rule that is only possible sets no status, so it is
+# printed and is no alarm.
 # Half of the runs of raftkv are without its marks, some without pre-vote, some with frequent snapshots. pysyncobj keeps
 # neither term nor vote, so it is not restarted. libraft 0.15 is not among them by default: it has a mistake that a shaken
 # run may set off (tests/cluster/figure8.sh).
@@ -34,10 +37,15 @@ variant() {
     export OPTIONS SNAPSHOT
 }
 
-# said RUN.json: what explain says of the run, "STATUS", then a line "PROPERTY" or "CLASS EVENT TEXT" for all that it found.
+# said RUN.json: what explain says of the run, "STATUS", then a line for each finding: its grade, and "PROPERTY",
+# "CLASS EVENT TEXT" or "OUTCOME: TITLE".
 said() {
-    jq -er '.verdict.status, (.verdict, .also_seen[] | .property // empty),
-            (.cause, .rule_breaks[] | select(.class) | .class + " " + .event + " " + .text)' "$1"
+    jq -er --arg outcomes "${OUTCOMES:-no}" '
+        def grade(is_seen): if is_seen then "seen " else "possible " end;
+        .verdict.status, (.verdict, .also_seen[] | select(.property) | grade(.seen) + .property),
+        (.cause, .rule_breaks[] | select(.class) | grade(.certainty != "likely") + .class + " " + .event + " " + .text),
+        (select($outcomes == "yes" and .outcome != "passed" and (.verdict.property | not)) |
+         "seen " + .outcome + ": " + .diagnostic.title)' "$1"
 }
 
 # shellcheck disable=SC2317 # called by the name in true_breaks
@@ -119,8 +127,33 @@ conflicts_with_peer() {
         END { for (peer in term) if (node in term && term[peer] != term[node]) exit 0; exit 1 }'
 }
 
+# shellcheck disable=SC2317 # called by the name in true_breaks
+# The cause of the run's violation is a rule that the program really breaks.
+has_true_cause() (
+    cause=$(jq -r '.cause | select(.class) | .class + " " + .event + " " + .text' "$1.json")
+    [ -n "$cause" ] && is_true "$program_at_hand" "$1" "$cause"
+)
+
+# shellcheck disable=SC2317 # called by the name in true_breaks
+# A node got a piece of a snapshot whose commit index reached the index that the finding, or else the violation, names.
+commits_on_piece() {
+    index=$(echo "$3" | sed -n 's/.* up to index \([0-9]*\) .*/\1/p')
+    "$tools/facts" "$1" | awk -v index_="${index:-$(jq .verdict.index "$1.json")}" '
+        / received other .* snapshot / && match($0, / commit=[0-9]+/) && substr($0, RSTART + 8) + 0 >= index_ + 0 { found = 1 }
+        END { exit !found }'
+}
+
+# shellcheck disable=SC2317 # called by the name in true_breaks
+# The last message that the node read before EVENT was a snapshot.
+answers_snapshot() {
+    "$tools/facts" "$1" | awk -v node="${2%@*}" -v event="${2#*@}" '
+        split($1, at, "@") == 2 && at[1] == node && at[2] + 0 <= event + 0 && / received / { found = / received InstallSnapshot / }
+        END { exit !found }'
+}
+
 # is_true PROGRAM RUN LINE: whether this line stands in true_breaks, and its check, if it has one, agrees.
 is_true() {
+    program_at_hand=$1
     while IFS='|' read -r program pattern check; do
         case $program in "#"* | "") continue ;; esac
         case " $program " in *" $1 "*) ;; *) continue ;; esac
@@ -145,12 +178,13 @@ look() {
     [ -s "$2.words" ] || echo error >"$2.words" # there was no run to explain
     alarms=0 true=0 verdict=$(head -n 1 "$2.words")
     tail -n +2 "$2.words" >"$2.found"
-    while read -r found; do
+    while read -r grade found; do
         if is_true "$1" "$2" "$found"; then
             true=$((true + 1))
+            echo "$(basename "$2" .drd) $1 $grade $found" >>"${FOUND:-/dev/null}"
         else
-            alarms=$((alarms + 1))
-            echo "$(basename "$2" .drd): $verdict: $found"
+            case "$grade $found" in "possible T"[0-9]*) ;; *) alarms=$((alarms + 1)) ;; esac
+            echo "$(basename "$2" .drd): $verdict: $grade: $found"
         fi
     done <"$2.found"
     if [ "$verdict" = error ]; then

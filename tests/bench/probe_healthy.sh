@@ -4,7 +4,7 @@
 #   sh tests/bench/probe_healthy.sh DRD FILE DIRECTORY RUN...
 #
 # The runs are copied to DIRECTORY. A copy that is there already is only checked again, so the script can be resumed.
-# explore_healthy.sh makes such runs for etcd and hashicorp/raft, and nats_healthy.sh for nats-server.
+# explore_healthy.sh makes such runs for etcd and hashicorp/raft, and mature.sh for nats-server.
 [ $# -ge 4 ] || { sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 drd=$1 file=$2 directory=$3
 shift 3

@@ -2,6 +2,7 @@
 """A replicated dictionary on pysyncobj, with journal and dump, behind the line protocol of libraft_kv.c.
 
 usage: pysyncobj_node.py ID DIR HOST:PORT,HOST:PORT,... CLIENT_PORT
+SNAPSHOT in the environment is the number of entries between two snapshots (default: 1000).
 """
 import hashlib
 import os
@@ -16,20 +17,23 @@ ROLES = ("follower", "candidate", "leader")
 
 
 class Store(SyncObj):
+    # The defaults belong to the class, because a dump leaves out what the object has before SyncObj.__init__.
+    # One tuple, so that a reader in the other thread never sees a new count beside an old digest.
+    state = (0, "0" * 16)
+    pairs = {}
+    recent = []
+
     def __init__(self, own, partners, directory):
-        # One tuple, so that a reader in the other thread never sees a new count beside an old digest.
-        self.state = (0, "0" * 16)
-        self.pairs = {}
-        self.recent = []
         super().__init__(own, partners, SyncObjConf(
             journalFile=os.path.join(directory, "journal"), fullDumpFile=os.path.join(directory, "dump"),
-            logCompactionMinEntries=1000, connectionRetryTime=0.2, raftMinTimeout=0.4, raftMaxTimeout=1.0,
+            logCompactionMinEntries=int(os.environ.get("SNAPSHOT", 1000)),
+            connectionRetryTime=0.2, raftMinTimeout=0.4, raftMaxTimeout=1.0,
             commandsWaitLeader=False))
 
     @replicated
     def put(self, key, value):
         count, digest = self.state
-        self.pairs[key] = value
+        self.pairs = {**self.pairs, key: value}
         self.recent = (self.recent + [key + "=" + value])[-64:]
         digest = hashlib.sha256(f"{digest} {key}={value}".encode()).hexdigest()[:16]
         self.state = (count + 1, digest)
