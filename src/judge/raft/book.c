@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "protocol/generic.h"
 #include "protocol/probed.h"
@@ -353,6 +354,12 @@ static void unaccepted_drop(struct raft_book *b, uint64_t last)
         configurations_cut(b, last);
 }
 
+/* The candidate names an entry that no message brought which DRD has read. A snapshot tells what is committed, too. */
+static bool has_unread_snapshot(const struct raft_node *n, const struct raft_message *m)
+{
+    return !n->own_log && m->prev_index > n->last && log_may_have_changed(n);
+}
+
 static void sent(struct step *s, const struct raft_message *m)
 {
     struct raft_exchange *x = book_make(s, m->to);
@@ -361,6 +368,8 @@ static void sent(struct step *s, const struct raft_message *m)
         s->node->book.candidate = l;
     if (m->type == RAFT_REQUEST_VOTE && m->term > s->node->book.heard.term)
         unaccepted_drop(&s->node->book, m->prev_index);
+    if (m->type == RAFT_REQUEST_VOTE && has_unread_snapshot(s->node, m))
+        may_commit(s, MIN(m->prev_index, s->cluster->committed));
     if (m->type == RAFT_APPEND_ENTRIES)
         configurations_of_message(s, m, RAFT_HOW_SENT);
     if (m->type == RAFT_APPEND_ENTRIES && m->commit > s->node->book.sent_commit)

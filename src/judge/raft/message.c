@@ -258,7 +258,7 @@ static void sent_result(struct step *s, const struct raft_message *m)
     answers->excused = MIN(answers->excused, answers->owed);
 }
 
-/* The leader holds this entry. If its inferred log does not, something unseen has changed that log. */
+/* The node holds the entry that it names. If its inferred log does not, something unseen has changed that log. */
 static void inferred_log_check(struct step *s, const struct raft_message *m)
 {
     if (m->prev_index > s->node->commit && !is_expected(s->node, m->prev_index, m->prev_term))
@@ -307,6 +307,8 @@ static void sent_snapshot(struct step *s, const struct raft_message *m)
 
 static void sent_request_vote(struct step *s, const struct raft_message *m)
 {
+    if (m->term >= s->node->bound && log_may_have_changed(s->node))
+        inferred_log_check(s, m);
     if (!m->pre_vote)
         term_vote(s, m->term, m->from);
 }
@@ -385,10 +387,12 @@ static const struct {
     [RAFT_CLIENT_RESULT] = {sent_client_result, NULL},
 };
 
-/* Whether the message's term is one that somebody has really reached: pre-votes ask for the next one (dissertation, 9.6). */
+/* Whether the message's term is one that somebody has really reached: pre-votes ask for the next one (dissertation, 9.6).
+ * Of the other messages, only a leader's names a commit index. */
 static bool message_has_term(const struct raft_message *m)
 {
-    return m->type != RAFT_NONE && m->type < RAFT_OTHER && !m->pre_vote && m->term;
+    const bool is_rpc = m->type == RAFT_OTHER ? m->commit_only : m->type != RAFT_NONE && m->type < RAFT_OTHER;
+    return is_rpc && !m->pre_vote && m->term;
 }
 
 void node_bound(struct raft_node *n, uint64_t term)

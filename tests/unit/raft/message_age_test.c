@@ -18,6 +18,7 @@ static int setup_messages(void **state)
     facts_vote(f, 1, 0, 1);
     for (unsigned i = 1; i < 3; i++)
         facts_appended(f, 0, i, 1, 0, 0, ENTRIES(E(1, "a")), 0);
+    facts_appended(f, 0, 1, 1, 1, 1, HEARTBEAT, 1);
     facts_sent(f, 0, 1, 1, 1, 1, ENTRIES(E(1, "lost 2"), E(1, "lost 3"), E(1, "lost 4")), 1);
     moves_elect(f, 1, 2, 1, 1, "2");
     facts_appended(f, 1, 2, 2, 1, 1, ENTRIES(E(2, "b"), E(2, "c"), E(2, "d"), E(2, "e")), 1);
@@ -144,6 +145,8 @@ static void snapshot_came_by_another_way(void **state)
 
 static void leads_after_an_unread_snapshot(void **state)
 {
+    const struct raft_message unread = facts_message(RAFT_OTHER, 1, 0, 2);
+    tell(*state, 0, RAFT_FACT_RECEIVED, &unread);
     moves_elect(*state, 0, 3, 5, 2, "2");
     facts_sent(*state, 0, 2, 3, 5, 2, HEARTBEAT, 5);
     is_innocent(*state);
@@ -162,7 +165,7 @@ static void no_snapshot_has_uncommitted_entries(void **state)
 static void term_of_the_snapshot(void **state)
 {
     moves_state(*state, 0, RAFT_FACT_SNAPSHOT, true, 3, 2);
-    facts_appended(*state, 0, 2, 2, 1, 2, HEARTBEAT, 3);
+    facts_sent(*state, 0, 2, 2, 1, 2, HEARTBEAT, 3);
     is_innocent(*state);
 }
 
@@ -175,7 +178,7 @@ static void wrong_term_at_the_end_of_the_snapshot(void **state)
 
 static void term_of_an_unseen_snapshot(void **state)
 {
-    facts_appended(*state, 1, 2, 2, 1, 2, HEARTBEAT, 5);
+    facts_appended(*state, 1, 0, 2, 1, 2, HEARTBEAT, 5);
     facts_sent(*state, 1, 0, 2, 3, 0, HEARTBEAT, 5);
     is_innocent(*state);
 }

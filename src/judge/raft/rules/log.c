@@ -392,6 +392,17 @@ static void check_snapshot_term(struct step *s, uint64_t index, uint64_t term)
         break_infers_log(b, s->node);
 }
 
+/* The node stores a snapshot that it was sent, so the label is the leader's. */
+static bool is_leaders_snapshot(const struct step *s)
+{
+    for (size_t i = 0; i < s->node->pending_count; i++) {
+        const struct raft_pending *p = &s->node->pending[i];
+        if (p->snapshot && p->previous == s->fact->index && p->previous_term == s->fact->term)
+            return true;
+    }
+    return false;
+}
+
 /* Whether the candidate's log held an entry of an earlier term at `index` when it asked for votes. */
 static bool held_at_campaign(struct step *s, uint64_t index)
 {
@@ -716,7 +727,7 @@ static void before(struct step *s, void *state)
         check_commit_back(s, j);
         break;
     case RAFT_FACT_SNAPSHOT:
-        if (!s->fact->loaded && !s->fact->again)
+        if (!s->fact->loaded && !s->fact->again && !is_leaders_snapshot(s))
             check_snapshot_term(s, s->fact->index, s->fact->term);
         check_snapshot_back(s, j);
         check_snapshot_state(s, j);

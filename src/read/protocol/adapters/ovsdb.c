@@ -239,6 +239,8 @@ static void decode_snapshot(struct walk *w, const json_t *args, struct raft_mess
     m->prev_term = jr_uint(args, "last_term");
     m->match = m->prev_index;
     m->success = m->type == RAFT_INSTALL_SNAPSHOT_RESULT;
+    if (m->success) /* In a result, that field would be the first index of the log file. */
+        m->prev_index = 0;
     struct raft_entry *entry = json_is_object(servers) ? xcalloc(1, sizeof *entry) : NULL;
     if (!entry)
         return;

@@ -190,21 +190,27 @@ static void journal_facts(struct walk *w, const uint8_t *data, size_t size)
         record_fact(w, data + at + 4, length);
 }
 
-/* The ids of a set of nodes. In protocol 2 a set is what a call of set() with a list would give. */
+/* The ids of a set of nodes. In protocol 2 a set is what a call of set() with a list would give. They are sorted, because
+ * each process has its own order of a set. */
 static void members_fact(struct walk *w, const struct pickle_value *set, uint64_t index)
 {
-    char text[4096] = "";
-    size_t used = 0;
+    char ids[MEMBERS_MAX][RAFT_NODE_NAME], text[MEMBERS_MAX * RAFT_NODE_NAME] = "";
+    const char *sorted[MEMBERS_MAX];
+    size_t count = 0, used = 0;
     if (set && set->kind == PICKLE_OBJECT)
         set = pickle_item(pickle_item(set, 1), 0);
-    for (size_t i = 0; i < MEMBERS_MAX && pickle_item(set, i); i++) {
+    for (; count < MEMBERS_MAX && pickle_item(set, count); count++) {
         const uint8_t *id;
         size_t length;
-        bool has = pickle_bytes(pickle_get(pickle_item(pickle_item(set, i), 2), "_id"), &id, &length);
-        if (!has || length >= RAFT_NODE_NAME || memchr(id, '\0', length) || used + length + 2 > sizeof text)
+        bool has = pickle_bytes(pickle_get(pickle_item(pickle_item(set, count), 2), "_id"), &id, &length);
+        if (!has || length >= RAFT_NODE_NAME || memchr(id, '\0', length))
             return; /* half a configuration is none */
-        used += (size_t)snprintf(text + used, sizeof text - used, "%s%.*s", used ? " " : "", (int)length, (const char *)id);
+        snprintf(ids[count], sizeof ids[count], "%.*s", (int)length, (const char *)id);
+        sorted[count] = ids[count];
     }
+    qsort(sorted, count, sizeof *sorted, text_order);
+    for (size_t i = 0; i < count; i++)
+        used += (size_t)snprintf(text + used, sizeof text - used, "%s%s", i ? " " : "", sorted[i]);
     struct raft_fact fact = {.kind = RAFT_FACT_CONFIGURATION, .index = index, .text = text};
     if (used)
         walk_file_fact(w, &fact);
