@@ -326,10 +326,24 @@ void log_put(struct step *s, struct raft_variant *v, enum raft_how how, bool exa
         log_commit_slot(s, slot, RAFT_HOW_FOLLOWED, UINT64_MAX);
 }
 
-/* The first event that shows it is told, but a state machine that applied says more than a commit index. */
-static bool commit_is_news(const struct raft_slot *slot, enum raft_how how)
+/* The first event that shows it is told, but a state machine that applied says more than a commit index, and so does
+ * a snapshot that confirms an inference. */
+static bool commit_is_news(const struct raft_slot *slot, const struct raft_witness *w)
 {
-    return slot->committed.how == RAFT_HOW_NONE || (how == RAFT_HOW_APPLIED && slot->committed.how != RAFT_HOW_APPLIED);
+    if (w->how == RAFT_HOW_SNAPSHOT && raft_witness_seen(w))
+        return !raft_witness_seen(&slot->committed);
+    return slot->committed.how == RAFT_HOW_NONE || (w->how == RAFT_HOW_APPLIED && slot->committed.how != RAFT_HOW_APPLIED);
+}
+
+/* A former leader may have lost what it sent, but a snapshot names the term of its last entry. */
+static struct raft_witness commit_witness(const struct step *s, const struct raft_slot *slot, enum raft_how how)
+{
+    struct raft_witness w = step_witness(s, how, slot->witness.exact);
+    const bool was_only_sent = slot->witness.how == RAFT_HOW_SENT && !raft_slot_is_seen(s->node, slot);
+    const bool ends_snapshot = s->fact->kind == RAFT_FACT_SNAPSHOT && s->fact->index == slot->variant->index;
+    w.inferred = slot->earlier || !raft_witness_seen(&slot->witness) || (was_only_sent && !ends_snapshot);
+    w.exact &= !was_only_sent || !ends_snapshot;
+    return w;
 }
 
 void log_commit_slot(struct step *s, struct raft_slot *slot, enum raft_how how, uint64_t term)
@@ -337,11 +351,9 @@ void log_commit_slot(struct step *s, struct raft_slot *slot, enum raft_how how, 
     struct raft_variant *v = slot->variant;
     if (v->term > s->node->commit_term)
         s->node->commit_term = v->term;
-    if (!commit_is_news(slot, how))
+    const struct raft_witness w = commit_witness(s, slot, how);
+    if (!commit_is_news(slot, &w))
         return;
-    struct raft_witness w = step_witness(s, how, slot->witness.exact);
-    const bool was_only_sent = slot->witness.how == RAFT_HOW_SENT && !raft_slot_is_seen(s->node, slot);
-    w.inferred = slot->earlier || !raft_witness_seen(&slot->witness) || was_only_sent;
     if (slot->committed.how == RAFT_HOW_NONE) {
         s->model->committed++;
         s->model->compared += v->committed.how != RAFT_HOW_NONE && v->committed.node != w.node;
