@@ -11,27 +11,17 @@ struct log_end {
 
 /* --- RequestVote names an entry that the candidate does not have (T03) --- */
 
-static bool entry_exists(struct raft_cluster *c, uint64_t index, uint64_t term)
-{
-    const struct raft_variant *v = raft_cluster_entries(c, index);
-    while (v && v->term != term)
-        v = v->next;
-    return v != NULL;
-}
-
 static void check_request_vote(struct step *s, struct log_end *end, const struct raft_message *m)
 {
     struct raft_node *n = s->node;
-    const struct raft_slot *slot = raft_node_slot(n, m->prev_index);
-    if (m->pre_vote || m->term == end->claim_term || !slot || slot->earlier || slot->variant->term >= m->prev_term)
+    const struct raft_slot *slot = n->own_log ? raft_node_slot(n, m->prev_index) : NULL;
+    if (!slot || !raft_slot_is_seen(n, slot))
+        return;
+    if (m->pre_vote || m->term == end->claim_term || slot->variant->term >= m->prev_term)
         return;
 
     /* The request may have waited in a queue while the log changed, or the entry may not be written yet. */
     if (m->term < n->bound || pending_replaces(n, m->prev_index, m->prev_term))
-        return;
-
-    bool is_seen = n->own_log && raft_witness_seen(&slot->witness);
-    if (!is_seen && entry_exists(s->cluster, m->prev_index, m->prev_term))
         return;
 
     end->claim_term = m->term;
