@@ -151,6 +151,18 @@ answers_snapshot() {
         END { exit !found }'
 }
 
+# shellcheck disable=SC2317 # called by the name in true_breaks
+# The workload's own comparison of the servers' files has failed.
+replicas_differ() {
+    jq -e '.failure.message == "the replicas differ"' "$1.json" >/dev/null
+}
+
+# shellcheck disable=SC2317 # called by the name in true_breaks
+# The log has a compaction at the revision with which the finding ends.
+compacts_that_revision() {
+    "$tools/facts" "$1" | grep -q "text=\"compact ${3##* }\""
+}
+
 # is_true PROGRAM RUN LINE: whether this line stands in true_breaks, and its check, if it has one, agrees.
 is_true() {
     program_at_hand=$1
