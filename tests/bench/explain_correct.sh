@@ -13,8 +13,8 @@
 # A program is a workload of tests/cluster: raftkv, ovsdb, pysyncobj, libraft, dqlite, etcd, hashicorp, and consul, nomad, seaweedfs and
 # seaweedfs_hashicorp where these are installed. "read": the least share of the bytes of known protocols that was read in a run.
 # Rules that these programs break in earnest stand in true_breaks, each with what it is and where that is to be read. They are
-# counted apart ("true"); whatever is not there word for word is an alarm. A rule that is only possible sets no status, so it is
-# printed and is no alarm.
+# counted apart ("true"); whatever is not there word for word is an alarm. A possible finding that sets no status is printed, and is
+# no alarm.
 # Half of the runs of raftkv are without its marks, some without pre-vote, some with frequent snapshots. pysyncobj keeps
 # neither term nor vote, so it is not restarted. libraft 0.15 is not among them by default: it has a mistake that a shaken
 # run may set off (tests/cluster/figure8.sh).
@@ -38,12 +38,13 @@ variant() {
 }
 
 # said RUN.json: what explain says of the run, "STATUS", then a line for each finding: its grade, and "PROPERTY",
-# "CLASS EVENT TEXT" or "OUTCOME: TITLE".
+# "CLASS EVENT TEXT" or "OUTCOME: TITLE". The grade "harmless" is that of a possible finding that sets no status.
 said() {
     jq -er --arg outcomes "${OUTCOMES:-no}" '
-        def grade(is_seen): if is_seen then "seen " else "possible " end;
-        .verdict.status, (.verdict, .also_seen[] | select(.property) | grade(.seen) + .property),
-        (.cause, .rule_breaks[] | select(.class) | grade(.certainty != "likely") + .class + " " + .event + " " + .text),
+        def grade(is_seen; otherwise): if is_seen then "seen " else otherwise end;
+        (if .outcome == "passed" then "harmless " else "possible " end) as $doubted | .verdict.status,
+        (.verdict, .also_seen[] | select(.property) | grade(.seen; $doubted) + .property),
+        (.cause, .rule_breaks[] | select(.class) | grade(.certainty != "likely"; "harmless ") + .class + " " + .event + " " + .text),
         (select($outcomes == "yes" and .outcome != "passed" and (.verdict.property | not)) |
          "seen " + .outcome + ": " + .diagnostic.title)' "$1"
 }
@@ -163,6 +164,13 @@ compacts_that_revision() {
     "$tools/facts" "$1" | grep -q "text=\"compact ${3##* }\""
 }
 
+# shellcheck disable=SC2317 # called by the name in true_breaks
+# The crashed node had been asked for a compaction, and had never stored a snapshot.
+compacts_before_joining() {
+    node=${3#failed: }
+    grep -q 'database by user request' "$1.json" && ! "$tools/facts" "$1" | grep -q "^${node%% *}@.* ovsdb snapshot "
+}
+
 # is_true PROGRAM RUN LINE: whether this line stands in true_breaks, and its check, if it has one, agrees.
 is_true() {
     program_at_hand=$1
@@ -195,7 +203,7 @@ look() {
             true=$((true + 1))
             echo "$(basename "$2" .drd) $1 $grade $found" >>"${FOUND:-/dev/null}"
         else
-            case "$grade $found" in "possible T"[0-9]*) ;; *) alarms=$((alarms + 1)) ;; esac
+            [ "$grade" = harmless ] || alarms=$((alarms + 1))
             echo "$(basename "$2" .drd): $verdict: $grade: $found"
         fi
     done <"$2.found"
