@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <sys/param.h>
 
-#include "raft/rules/families.h"
+#include "raft/parts.h"
 
 bool raft_slot_is_seen(const struct raft_node *n, const struct raft_slot *slot)
 {
@@ -23,22 +23,6 @@ bool raft_slot_is_seen(const struct raft_node *n, const struct raft_slot *slot)
 uint64_t raft_node_denied(const struct raft_model *m, const struct raft_node *n)
 {
     return n->answers.denied_at == m->facts ? n->answers.denied : 0;
-}
-
-void break_holds(struct raft_break *b, const struct raft_node *n, const struct raft_slot *slot)
-{
-    if (!b || !slot)
-        return;
-    break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(slot->variant->index),
-                 say_term(slot->variant->term));
-    if (!raft_slot_is_seen(n, slot))
-        break_infers_log(b, n);
-}
-
-void break_infers_log(struct raft_break *b, const struct raft_node *n)
-{
-    break_likely(b, "the log of {} is inferred from its messages; its files, or instrumentation, would confirm it",
-                 say_node(n->name));
 }
 
 /* A queue is emptied in one go. So a message has waited too if it follows one that has, and the node has read nothing

@@ -37,7 +37,7 @@ const struct raft_witness *commit_learnt(const struct raft_node *n, uint64_t ind
 const struct raft_variant *applied_entry(struct step *s);
 uint64_t applied_before(struct step *s, const struct raft_variant *v);
 
-/* raft/seen.c. Both accept NULL for the break. */
+/* holds.c. Both accept NULL for the break. */
 
 /* Adds the reason that the node has this entry. If that is only inferred, the break is only likely. */
 void break_holds(struct raft_break *b, const struct raft_node *n, const struct raft_slot *slot);
