@@ -171,6 +171,15 @@ compacts_before_joining() {
     grep -q 'database by user request' "$1.json" && ! "$tools/facts" "$1" | grep -q "^${node%% *}@.* ovsdb snapshot "
 }
 
+# shellcheck disable=SC2317 # called by the name in true_breaks
+# The first node that the finding names had read an empty transaction log when it exited.
+reads_empty_log() {
+    node=${3#failed: }
+    node=${node%%[ ,]*}
+    opened=$("$drd" log --all --node "$node" --kind openat "$1" | sed -n 's|^[^@]*@\([0-9]*\) .*/version-2/log\..*|\1|p' | tail -n 1)
+    [ -n "$opened" ] && "$drd" log --all --node "$node" --kind read --from "$node@$opened" "$1" | grep -m 1 ' read ' | grep -q ' 0 bytes'
+}
+
 # is_true PROGRAM RUN LINE: whether this line stands in true_breaks, and its check, if it has one, agrees.
 is_true() {
     program_at_hand=$1

@@ -72,7 +72,7 @@ search_server() {
         cluster pysyncobj "$runs" SNAPSHOT=8
         ;;
     zookeeper)
-        faults 'from 3s' # After a power failure during its first start, a server may refuse to start.
+        faults 'from 3s' # The servers have a leader by then.
         WATCH=yes
         cluster zookeeper "$runs"
         ;;
