@@ -8,6 +8,7 @@
 #include "probe/probe.h"
 #include "protocol/plain_text.h"
 #include "protocol/probed.h"
+#include "protocol/source_join.h"
 #include "protocol/sources.h"
 #include "protocol/state.h"
 #include "protocol/watch.h"
@@ -173,6 +174,50 @@ static bool verifies_leader(const struct raft_model *m)
     return false;
 }
 
+/* ---- why a run is worth a replay ---- */
+
+static bool has_possible_violation(const struct raft_model *m)
+{
+    const struct raft_finding *f = raft_finding_first(m);
+    return f && raft_finding_grade(m, f) == GRADE_POSSIBLE;
+}
+
+/* Beside a violation that DRD has seen, only its cause matters. */
+static bool has_possible_finding(const struct conclusion *c)
+{
+    const struct raft_model *m = c->model;
+    const struct raft_break *cause = c->verdict.cause.rule_break;
+    if (c->verdict.status == VERDICT_VIOLATED)
+        return cause && raft_break_grade(m, cause) == GRADE_POSSIBLE;
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
+        if (raft_break_grade(m, b) == GRADE_POSSIBLE)
+            return true;
+    }
+    return has_possible_violation(m);
+}
+
+/* The nodes' memory may show the fact that a possible finding lacks. It may also show a violation behind a failed test
+ * or a broken rule, because a partitioned node sends nothing. */
+static bool is_suspect(const struct conclusion *c)
+{
+    const bool may_hide_violation = conclusion_is_red(c) || c->model->breaks;
+    return has_possible_finding(c) || (may_hide_violation && c->verdict.status != VERDICT_VIOLATED);
+}
+
+/* Files show a node's log, term and members, so such a node lacks only its applies. They also lag behind its memory,
+ * which the rules about durability would take for a bug. */
+static bool lacks_whole_state(const struct conclusion *c, const struct probe_request *r)
+{
+    bool has_adapter = false;
+    for (size_t i = 0; i < r->processes; i++)
+        has_adapter |= has_adapted_node(c->model, r->process[i].number);
+    const bool has_state = c->verdict.record.evidence.writes || c->hint.has_marks || sources_use_lines(r->store);
+    const bool can_join = has_adapter && !c->model->shared.processes;
+    return can_join && !has_state && has_possible_finding(c) && !store_fact(r->store, JOIN_ASKED_FACT, NULL, 0);
+}
+
+/* ---- which file, and how much of it ---- */
+
 /* Marks and printed lines show the state without a replay. */
 static bool wants_c_library(const struct conclusion *c, struct store *s)
 {
@@ -187,8 +232,8 @@ static bool c_library_extend(struct conclusion *c, const struct probe_request *r
     struct probe_summary summary = {0};
     struct drd_error why = {0}, lack = {0};
     const bool is_stripped = !probe_debug_information_check(r, &lack);
-    /* The types of a header may suffice. An adapter checks a passing run, so that attempt is for failures. */
-    if (is_stripped && c->hint.has_wire && !conclusion_is_red(c))
+    /* The types of a header may suffice. An adapter checks a passing run, so that attempt is for suspect runs. */
+    if (is_stripped && c->hint.has_wire && !conclusion_is_red(c) && !is_suspect(c))
         return false;
     if (conclusion_is_red(c) && sources_derive(r->store, &c->hint)) /* The messages give the former fingerprint. */
         return true;
@@ -212,31 +257,21 @@ static bool c_library_extend(struct conclusion *c, const struct probe_request *r
     return false;
 }
 
-static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigned wanted)
+/* Joins the nodes' whole state with the messages on the wire. The probes' own messages would replace those, and would
+ * hide a bug in the transport. False: the nodes do not match, so the stored facts must be replaced. */
+static bool state_join(const struct conclusion *c, struct store *s)
 {
-    struct verdict *v = &c->verdict;
-    const struct raft_model *m = c->model;
-    const bool is_probed = store_fact(r.store, PROBED_FACT, NULL, 0);
-    const bool is_unseen = !m->messages && !has_led(m);
-    const bool is_generic = sources_lack_state(r.store); /* Probes see more. */
-    const bool is_blind =
-        is_generic || (v->status == VERDICT_UNKNOWN && !v->finding && (is_unseen || m->shared.processes));
-    const bool is_unexplained = conclusion_is_red(c) && (!v->cause.rule_break || v->cause.rule_break->is_latent);
-    const bool wants_more = wanted & CONCLUSION_APPLIES || (wanted & CONCLUSION_READS && verifies_leader(m));
-    const bool lacks_reads = wants_more && !conclusion_is_red(c);
-    const bool lacks_applies = (is_unexplained || lacks_reads) && !v->finding && !v->record.evidence.applies;
-    const bool has_tests = has_test_program(m);
-    if (is_probed && !probe_is_stale(&r))
-        return false;
-    const bool wants_files = is_probed || is_blind || has_tests || lacks_applies;
-    const bool wants_c = wants_c_library(c, r.store);
-    if ((wants_files || wants_c) && probe_has_file(&r, PROBE_NEEDS_C_LIBRARY, NULL))
-        return wants_c && c_library_extend(c, &r);
-    if (!wants_files)
-        return false;
-    if (!probe_has_file(&r, is_probed || is_blind || has_tests ? PROBE_NEEDS_NODES : PROBE_NEEDS_APPLIES, NULL))
-        return false;
+    struct source_hint hint = c->hint;
+    hint.has_probed_state = true;
+    derived_replace(s, DERIVED_NONE, NULL, 0, JOIN_ASKED_FACT, "tried", NULL);
+    sources_derive(s, &hint);
+    return sources_are_joined(s);
+}
 
+/* `is_blind`: probes read the whole of each process, unless adapters have read it well. */
+static bool rest_read(struct conclusion *c, struct probe_request r, bool is_probed, bool is_blind, bool is_generic)
+{
+    const struct raft_model *m = c->model;
     bool *is_read = xcalloc(r.processes + 1, sizeof *is_read);
     for (size_t i = 0; i < r.processes; i++) {
         const uint32_t number = r.process[i].number;
@@ -250,6 +285,38 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
     const bool is_applied = facts_read(c, &r);
     free(is_read);
     return is_applied;
+}
+
+static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigned wanted)
+{
+    struct verdict *v = &c->verdict;
+    const struct raft_model *m = c->model;
+    const bool is_probed = store_fact(r.store, PROBED_FACT, NULL, 0);
+    const bool is_unseen = !m->messages && !has_led(m);
+    const bool is_generic = sources_lack_state(r.store); /* Probes see more. */
+    const bool is_blind =
+        is_generic || (v->status == VERDICT_UNKNOWN && !m->findings && (is_unseen || m->shared.processes));
+    const bool wants_more = wanted & CONCLUSION_APPLIES || (wanted & CONCLUSION_READS && verifies_leader(m));
+    const bool lacks_applies = (is_suspect(c) || (wants_more && !m->findings)) && !v->record.evidence.applies;
+    const bool lacks_state = !is_generic && lacks_whole_state(c, &r);
+    if (is_probed && !lacks_state && !probe_is_stale(&r))
+        return false;
+    const bool wants_nodes = is_probed || is_blind || lacks_state || has_test_program(m);
+    const bool wants_files = wants_nodes || lacks_applies;
+    const bool wants_c = wants_c_library(c, r.store);
+    if ((wants_files || wants_c) && probe_has_file(&r, PROBE_NEEDS_C_LIBRARY, NULL))
+        return wants_c && (!is_probed || probe_is_stale(&r)) && c_library_extend(c, &r);
+    if (!wants_files || !probe_has_file(&r, wants_nodes ? PROBE_NEEDS_NODES : PROBE_NEEDS_APPLIES, NULL))
+        return false;
+
+    if (lacks_state || (store_fact(r.store, JOIN_ASKED_FACT, NULL, 0) && sources_are_joined(r.store))) {
+        struct probe_request of_state = r;
+        of_state.omits_messages = true;
+        const bool is_applied = facts_read(c, &of_state);
+        if (!is_applied || state_join(c, r.store))
+            return is_applied;
+    }
+    return rest_read(c, r, is_probed, is_blind, is_generic);
 }
 
 /* The user's own file always applies. If it does not fit, a run without probed facts still gets the shipped files. */
@@ -276,9 +343,11 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
     const struct probe_request r = request_for(c, run, wanted);
     /* An adapter may take a project's own protobuf messages for those of a library. */
     const bool lacks_state = !c->model->nodes || has_test_program(c->model) || sources_lack_state(run->store);
-    /* The guess does not know a library's habits. So it replaces a shipped file only if a failure has no cause. */
+    /* The guess does not know a library's habits. So it replaces a shipped file only if a failure has no cause, or if
+     * a violation is only possible. */
     const bool is_unexplained = conclusion_is_red(c) && !c->verdict.cause.rule_break;
-    const bool is_needed = lacks_state || (is_unexplained && verdict_gap(&c->verdict, GAP_C_LIBRARY));
+    const bool is_undecided = is_unexplained || has_possible_violation(c->model);
+    const bool is_needed = lacks_state || (is_undecided && verdict_gap(&c->verdict, GAP_C_LIBRARY));
     const bool is_applied = guessing_extend(c, &r, is_needed, guessing);
     progress_finish(&bar);
     if (is_applied && guessing->is_first_native)
@@ -379,7 +448,7 @@ bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsi
         sources_derive(run->store, &c->hint)) /* Printed lines cost no replay. */
         return true;
     const bool is_unchecked = c->verdict.is_service && !c->model->nodes;
-    if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY && !is_unchecked)
+    if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY && !is_unchecked && !is_suspect(c))
         return false;
     if (can_replay(run->store) &&
         (tls_extend(c, run, wanted) || probes_extend(c, run, wanted, guessing) || sources_extend(c, run->store)))

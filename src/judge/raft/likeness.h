@@ -6,8 +6,10 @@
  *
  * - A request continues a log by naming the index and the term of its last entry.
  * - Leaders get their terms by campaigns. A node begins the next term by itself, others follow it, and then it leads.
- *   The followers were seen to vote for it, or they hold the entries of its term.
+ *   The followers were seen to vote for it, or they hold the entries of its term. A campaign that got a vote counts
+ *   even if it failed.
  *
+ * A term that a leader begins, as in Zab, counts against Raft.
  * A campaign proves nothing in a cluster whose new leader takes over the entries of earlier leaders, as in Paxos.
  *
  * No test asks that a rule of Raft holds, because a bug would then hide the Raft. One program runs all these clusters,

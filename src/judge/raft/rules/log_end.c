@@ -1,7 +1,6 @@
 /* Elections compare logs by their last entries (section 5.4.1). These rules find a log whose last entry misleads: T03,
  * T14. */
-#include "raft/parts.h"
-#include "raft/rule.h"
+#include "raft/rules/families.h"
 
 struct log_end {
     uint64_t descent; /* first index read back whose term is lower than that of the entry before it; 0: none */
@@ -12,27 +11,17 @@ struct log_end {
 
 /* --- RequestVote names an entry that the candidate does not have (T03) --- */
 
-static bool entry_exists(struct raft_cluster *c, uint64_t index, uint64_t term)
-{
-    const struct raft_variant *v = raft_cluster_entries(c, index);
-    while (v && v->term != term)
-        v = v->next;
-    return v != NULL;
-}
-
 static void check_request_vote(struct step *s, struct log_end *end, const struct raft_message *m)
 {
     struct raft_node *n = s->node;
-    const struct raft_slot *slot = raft_node_slot(n, m->prev_index);
-    if (m->pre_vote || m->term == end->claim_term || !slot || slot->earlier || slot->variant->term >= m->prev_term)
+    const struct raft_slot *slot = n->own_log ? raft_node_slot(n, m->prev_index) : NULL;
+    if (!slot || !raft_slot_is_seen(n, slot))
+        return;
+    if (m->pre_vote || m->term == end->claim_term || slot->variant->term >= m->prev_term)
         return;
 
     /* The request may have waited in a queue while the log changed, or the entry may not be written yet. */
     if (m->term < n->bound || pending_replaces(n, m->prev_index, m->prev_term))
-        return;
-
-    bool is_seen = n->own_log && raft_witness_seen(&slot->witness);
-    if (!is_seen && entry_exists(s->cluster, m->prev_index, m->prev_term))
         return;
 
     end->claim_term = m->term;
@@ -50,12 +39,7 @@ static void check_request_vote(struct step *s, struct log_end *end, const struct
                "{} asked for votes in term {} with lastLogTerm {}, but its entry at index {} has term {}",
                say_subject(n->name), say_term(m->term), say_term(m->prev_term), say_index(m->prev_index),
                say_term(slot->variant->term));
-    break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(m->prev_index),
-                 say_term(slot->variant->term));
-    if (!is_seen)
-        break_likely(
-            b, "the log of {} is inferred from its acknowledgements; its files, or instrumentation, would confirm it",
-            say_node(n->name));
+    break_holds(b, n, slot);
 }
 
 static bool would_have_voted(struct raft_node *voter, const struct log_end *end)
