@@ -244,7 +244,7 @@ enum link { LINK_NONE, LINK_POSSIBLE, LINK_TRACED };
 /* The break is the recorded difference between the states. Its class is inferred, for lack of another explanation. */
 static bool is_violation_itself(const struct raft_break *b)
 {
-    return (b->class == RAFT_T24 && b->likely) || b->other == RAFT_T24;
+    return (b->class == RAFT_T24 && b->doubts) || b->other == RAFT_T24;
 }
 
 /* How well a break explains a violation. A wrong term matters only in terms that existed then, and only once the node
@@ -321,7 +321,7 @@ static void judge(struct cause *c, const struct raft_model *m, const struct raft
 
     if (cause_is_only_possible(c, f))
         sentence_say(&why, "this broken rule came before the violation, but no link between them was observed");
-    else if (b->likely)
+    else if (b->doubts)
         why = b->settle;
     else if (!is_seen(m, b) && !has_seen_harm)
         sentence_say(&why, "a log was only inferred from messages");

@@ -9,8 +9,8 @@
 void inside_pardon(struct raft_model *m)
 {
     for (struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++)
-        if (b->class == RAFT_T22 && !b->likely)
-            break_likely(b, "DRD stopped goroutines in this run, and this rule is about time");
+        if (b->class == RAFT_T22 && !b->doubts)
+            break_likely(b, DOUBT_TIMEOUT, "DRD stopped goroutines in this run, and this rule is about time");
 }
 
 /* Helpers for tests are also in files such as testing.go and in packages such as rafttest. */

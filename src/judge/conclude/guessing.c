@@ -209,8 +209,8 @@ static void breaks_doubt(struct conclusion *c)
 {
     struct verdict *v = &c->verdict;
     for (size_t i = 0; i < c->model->breaks; i++) {
-        if (!c->model->rule_break[i].likely)
-            break_likely(&c->model->rule_break[i], BREAK_DOUBT);
+        if (!c->model->rule_break[i].doubts)
+            break_likely(&c->model->rule_break[i], DOUBT_GUESS, BREAK_DOUBT);
     }
     if (!v->cause.rule_break)
         return;

@@ -67,7 +67,7 @@ unsigned raft_finding_doubts(const struct raft_model *m, const struct raft_findi
 
 unsigned raft_break_doubts(const struct raft_model *m, const struct raft_break *b)
 {
-    unsigned doubts = cluster_doubts(m, b->cluster) | (b->likely ? SIGHT_LOG : 0);
+    unsigned doubts = cluster_doubts(m, b->cluster) | b->doubts;
     for (const struct raft_reason *r = b->reason; r < b->reason + b->reasons; r++) {
         if (r->at.how != RAFT_HOW_HEARD) /* As a reason, the receipt of a message is a fact about its receiver. */
             doubts |= witness_doubts(&r->at);

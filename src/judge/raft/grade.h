@@ -19,9 +19,10 @@ enum raft_doubt {
     DOUBT_NODE = 1 << SIGHTS,          /* The node is not recorded, and only its peers show what it did. */
     DOUBT_GUESS = 1 << (SIGHTS + 1),   /* The meaning of a field is guessed. */
     DOUBT_TIMEOUT = 1 << (SIGHTS + 2), /* It depends on the election timeout, which DRD did not see at work. */
-    DOUBT_RAFT = 1 << (SIGHTS + 3),    /* Only names suggest that the program is a Raft. */
-    DOUBT_CLUSTER = 1 << (SIGHTS + 4), /* The nodes may belong to several clusters. */
-    DOUBT_NAME = 1 << (SIGHTS + 5),    /* Two running nodes had one name, so they count as two lives of one node. */
+    DOUBT_ORDER = 1 << (SIGHTS + 3),   /* It depends on the order of two nodes' steps, which is inexact. */
+    DOUBT_RAFT = 1 << (SIGHTS + 4),    /* Only names suggest that the program is a Raft. */
+    DOUBT_CLUSTER = 1 << (SIGHTS + 5), /* The nodes may belong to several clusters. */
+    DOUBT_NAME = 1 << (SIGHTS + 6),    /* Two running nodes had one name, so they count as two lives of one node. */
 };
 
 struct raft_break;

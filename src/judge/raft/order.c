@@ -122,8 +122,9 @@ static void suspect_judge(const struct survey *s, const struct suspect *x)
     if (!x->is_close || spread->without_bytes <= spread->with_bytes)
         return;
     b->harmless = true;
-    break_likely(b, "the nodes do not talk through recorded sockets or pipes, so the order of their steps is inexact: "
-                    "a simulated run would show it");
+    break_likely(b, DOUBT_ORDER,
+                 "the nodes do not talk through recorded sockets or pipes, so the order of their steps is inexact: "
+                 "a simulated run would show it");
 }
 
 void raft_order_check(const struct raft_reading *reading, struct raft_model *m)

@@ -1,5 +1,6 @@
 #include "raft/rule.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -190,7 +191,7 @@ void break_withdraw(struct step *s, enum raft_spoils spoils, uint64_t index)
     size_t kept = 0;
     for (size_t i = 0; i < m->breaks; i++) {
         const struct raft_break *b = &m->rule_break[i];
-        if (b->likely && b->spoils == spoils && b->index == index && b->at.node == (uint16_t)(s->node - m->node))
+        if (b->doubts && b->spoils == spoils && b->index == index && b->at.node == (uint16_t)(s->node - m->node))
             continue;
         m->rule_break[kept++] = *b;
     }
@@ -283,11 +284,12 @@ void break_lower(struct step *s, enum raft_class class, enum raft_spoils spoils,
     }
 }
 
-void break_unsettled(struct raft_break *b, const char *form, const struct said *said, size_t count)
+void break_unsettled(struct raft_break *b, unsigned doubts, const char *form, const struct said *said, size_t count)
 {
     if (!b)
         return;
-    b->likely = true;
+    assert(raft_grade(doubts) == GRADE_POSSIBLE);
+    b->doubts = doubts;
     b->settle = (struct sentence){0};
     sentence_add(&b->settle, form, said, count);
 }

@@ -7,6 +7,7 @@
 #ifndef DRD_RAFT_RULE_H
 #define DRD_RAFT_RULE_H
 
+#include "raft/grade.h"
 #include "raft/model.h"
 #include "util/sentence.h"
 
@@ -66,7 +67,7 @@ struct raft_break {
     bool settled;               /* what was at `index` was settled before: another walk can tell it in full */
     char peer[RAFT_NODE_NAME];  /* id of the other node in it, or "" */
     bool unrecorded;            /* `peer` broke it, which is not recorded; `at` is where another node heard of it */
-    bool likely;                /* not certain: `settle` says what would make it so */
+    unsigned doubts;            /* from break_likely, with `settle` as their words; raft_break_doubts has all */
     enum raft_class other;      /* a second class that fits the same events, for `other_why`; RAFT_T00: none */
     const char *other_why;      /* a constant string */
     uint64_t horizon;           /* the highest term in the cluster when the node last did it */
@@ -127,12 +128,12 @@ struct raft_break *break_add(struct step *s, enum raft_class class, enum raft_sp
  * string, lower case, "counted"); `form` and what follows are the sentence for people (util/sentence.h). What is one
  * mistake has one shape, whatever words tell of it. */
 #define break_text(b, shape, form, ...) break_says(b, shape, form, SENTENCE_SAID(__VA_ARGS__))
-/* The break is not certain; the words say what would settle it. */
-#define break_likely(b, form, ...) break_unsettled(b, form, SENTENCE_SAID(__VA_ARGS__))
+/* The break rests on facts that were only inferred: `doubts` names them (raft/grade.h), and the words say why. */
+#define break_likely(b, doubts, form, ...) break_unsettled(b, doubts, form, SENTENCE_SAID(__VA_ARGS__))
 /* Reasons are kept in the order of their events. One without an event (RAFT_HOW_NONE) is left out. */
 #define break_reason(b, at, form, ...) break_rests_on(b, at, form, SENTENCE_SAID(__VA_ARGS__))
 void break_says(struct raft_break *b, const char *shape, const char *form, const struct said *said, size_t count);
-void break_unsettled(struct raft_break *b, const char *form, const struct said *said, size_t count);
+void break_unsettled(struct raft_break *b, unsigned doubts, const char *form, const struct said *said, size_t count);
 void break_rests_on(struct raft_break *b, const struct raft_witness *at, const char *form, const struct said *said,
                     size_t count);
 /* A rule was certainly broken, but the events fit class `other` too. `why` is a constant string. Accepts NULL. */

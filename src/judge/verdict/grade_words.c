@@ -20,6 +20,7 @@ static const struct doubt_row {
     {DOUBT_CLUSTER, "these nodes may belong to several clusters", "record each cluster separately"},
     {DOUBT_NODE, "one of these nodes is not recorded", "record every node"},
     {DOUBT_GUESS, "DRD guessed the meaning of a field", "describe the fields in drd.probes (docs/probe-files.md)"},
+    {DOUBT_ORDER, "the order of the nodes' steps is inexact", "let the nodes talk through sockets or pipes"},
     {DOUBT_TIMEOUT, "DRD does not know the election timeout",
      "make a run in which an election timer expires, and DRD stops no thread"},
 };

@@ -219,7 +219,7 @@ void coverage_end(void *context, const struct raft_model *model)
     struct coverage *c = context;
     for (size_t i = 0; i < model->breaks; i++) {
         const struct raft_break *b = &model->rule_break[i];
-        const uint64_t words[] = {BROKE, (uint64_t)b->class, b->likely, i < 8 ? i : 8};
+        const uint64_t words[] = {BROKE, (uint64_t)b->class, b->doubts != 0, i < 8 ? i : 8};
         add(c, words, sizeof words / sizeof *words, 1);
     }
 }

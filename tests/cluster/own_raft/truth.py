@@ -66,12 +66,14 @@ def terms_with_two_leaders(states):
 
 
 def indexes_that_a_leader_lacks(states):
-    """A leader holds another entry there than one that was committed in an earlier term."""
+    """An entry was committed there in an earlier term, and a leader holds another entry, or its log ends before it."""
     commits = defaultdict(set)
     for state in states:
         for index, entry in state.committed():
             commits[index].add((entry, state.term))
     held = {(index, entry, state.term) for state in states if state.leads for index, entry in state.log.items()}
+    ends = {(max([state.snapshot_index, *state.log]), state.term) for state in states if state.leads}
+    held |= {(index, None, term) for end, term in ends for index in commits if index > end}
     return {
         index
         for index, entry, term in held

@@ -100,7 +100,7 @@ static void a_read_after_a_delete(void **state)
     get(f, 2, OP(.value = 'A', .text = "A", .revision = 2, .modified = 2));
     conflict_is(f, CONFLICT_STALE_READ, "acknowledged delete \"k\" at revision 3",
                 "returned \"A\" for \"k\" at revision 2");
-    assert_false(break_find(f, RAFT_T21)->likely);
+    assert_false(break_find(f, RAFT_T21)->doubts);
 }
 
 /* s1 goes on unrecorded. It may have taken the write of B, and it relays what orders the events of the others. */
@@ -286,7 +286,7 @@ static void the_state_machine_never_applies_the_write(void **state)
     struct facts *f = *state;
     committed_write_is_missed(f);
     audited_end(f);
-    assert_true(break_find(f, RAFT_T23)->likely);
+    assert_true(break_find(f, RAFT_T23)->doubts);
     assert_null(break_find(f, RAFT_T21));
 }
 

@@ -156,7 +156,7 @@ static void no_snapshot_has_uncommitted_entries(void **state)
 {
     facts_appended(*state, 1, 0, 2, 4, 2, ENTRIES(E(2, "e")), 1);
     facts_appended(*state, 1, 0, 2, 5, 2, HEARTBEAT, 5);
-    assert_true(break_find(*state, RAFT_T17)->likely);
+    assert_true(break_find(*state, RAFT_T17)->doubts);
     assert_non_null(facts_finding(*state, RAFT_STATE_MACHINE_SAFETY));
 }
 

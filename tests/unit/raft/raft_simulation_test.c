@@ -479,7 +479,7 @@ static void double_vote_is_the_cause(void **state)
         bool named = false;
         for (size_t i = 0; f && i < w->model->breaks; i++) {
             const struct raft_break *b = &w->model->rule_break[i];
-            named |= b->class == RAFT_T01 && b->term == f->term && !b->likely && b->at.order < f->order;
+            named |= b->class == RAFT_T01 && b->term == f->term && !b->doubts && b->at.order < f->order;
         }
         led += f != NULL;
         if (f && !named)

@@ -252,7 +252,7 @@ static void previous_term_not_checked_without_files(void **state)
     facts_sent(&f, 1, 2, 2, 0, 0, ENTRIES(E(2, "x")), 0);
     facts_appended(&f, 1, 0, 2, 1, 2, HEARTBEAT, 0);
     assert_non_null(break_find(&f, RAFT_T17));
-    assert_true(break_find(&f, RAFT_T17)->likely);
+    assert_true(break_find(&f, RAFT_T17)->doubts);
     facts_fini(&f);
 }
 

@@ -185,7 +185,7 @@ static void another_state_after_the_same_entry(void **state)
     assert_int_equal(b->at.process, f->process[1]);
     assert_int_equal(b->at.sequence, f->sequence[1] - 1);
     assert_int_equal(b->reason[0].at.sequence, first);
-    assert_false(b->likely);
+    assert_false(b->doubts);
     assert_int_equal(facts_finding(f, RAFT_STATE_DETERMINISM)->index, 2);
 }
 
@@ -200,7 +200,7 @@ static void another_state_of_which_the_beginning_is_unknown(void **state)
     facts_apply(f, 1, 2, 2, 12);
     const struct raft_break *b = break_find(f, RAFT_T24);
     assert_non_null(b);
-    assert_true(b->likely);
+    assert_true(b->doubts);
     assert_false(sentence_is_empty(&b->settle));
 }
 
@@ -250,7 +250,7 @@ static void another_state_after_a_snapshot_that_was_sent(void **state)
     asked(f, 2, 4, 21);
     const struct raft_break *b = break_find(f, RAFT_T23);
     assert_non_null(b);
-    assert_true(b->likely);
+    assert_true(b->doubts);
     assert_int_equal(b->at.node, 2);
     assert_int_equal(b->at.sequence, at);
     assert_null(break_find(f, RAFT_T24));

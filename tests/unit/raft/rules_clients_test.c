@@ -76,7 +76,7 @@ static void two_answers_to_one_command(void **state)
     const struct raft_break *b = break_is_at(f, RAFT_T23, 0, f->sequence[0],
                                              "s0 applied a retried client command again: the second answer is "
                                              "different");
-    assert_false(b->likely);
+    assert_false(b->doubts);
     assert_string_equal(said(&b->reason[0].says), "answers the command for the first time");
     assert_string_equal(said(&b->reason[1].says), "is sent the command again");
     const struct raft_finding *found = facts_finding(f, RAFT_EXACTLY_ONCE);
@@ -119,7 +119,7 @@ static void two_answers_of_which_the_log_says_nothing(void **state)
     lead_twice(f);
     answer_once(f, 0, "r1", 5, 0);
     answer_once(f, 0, "r2", 6, 0);
-    assert_true(break_find(f, RAFT_T23)->likely);
+    assert_true(break_find(f, RAFT_T23)->doubts);
     assert_non_null(facts_finding(f, RAFT_EXACTLY_ONCE));
     assert_false(facts_saw(f, facts_finding(f, RAFT_EXACTLY_ONCE)));
 }
@@ -153,11 +153,11 @@ static void the_state_changes_again(void **state)
     apply_all(f, 0, (const uint64_t[]){10, 11, 12, 0});
     const struct raft_break *b = break_is_at(f, RAFT_T23, 0, f->sequence[0],
                                              "s0 applied index 3, a repetition of index 2, and its state changed again");
-    assert_true(b->likely);
+    assert_true(b->doubts);
     assert_int_equal(facts_finding(f, RAFT_EXACTLY_ONCE)->first, 2);
     answer_once(f, 0, "r1", 5, 2);
     answer_once(f, 0, "r2", 6, 3); /* settles it */
-    assert_false(break_find(f, RAFT_T23)->likely);
+    assert_false(break_find(f, RAFT_T23)->doubts);
     assert_int_equal(f->model->breaks, 1);
 }
 
@@ -219,7 +219,7 @@ static void a_read_that_is_not_confirmed(void **state)
     assert_int_equal(b->spoils, RAFT_SPOILS_READ);
     assert_string_equal(said(&b->reason[0].says), "is asked to read \"k\"");
     assert_int_equal(b->reason[0].at.sequence, at - 1);
-    assert_false(b->likely);
+    assert_false(b->doubts);
 }
 
 /* The acknowledgement was sent before the read arrived. */
@@ -317,7 +317,7 @@ static void a_read_of_what_was_replaced(void **state)
     const struct raft_finding *found = facts_finding(f, RAFT_LINEARIZABLE_READS);
     assert_non_null(found);
     assert_non_null(break_find(f, RAFT_T21));
-    assert_false(break_find(f, RAFT_T21)->likely);
+    assert_false(break_find(f, RAFT_T21)->doubts);
     assert_int_equal(found->index, 3);
     assert_string_equal(said(&break_find(f, RAFT_T21)->says), "s2 answered a read of \"k\" without being leader");
 }
@@ -394,7 +394,7 @@ static void the_follower_does_not_wait_for_its_read_index(void **state)
     stale_read_with_index(f, 4, &answered);
     assert_false(break_is_at(f, RAFT_T21, 2, answered,
                              "s2 answered a read of \"k\" before it had applied its read index 4")
-                     ->likely);
+                     ->doubts);
 }
 
 static void a_read_via_the_leader_of_what_was_lost(void **state)
@@ -439,7 +439,7 @@ static void a_read_of_a_repetition(void **state)
     const struct raft_break *b = break_is_at(f, RAFT_T23, 0, at, "s0 applied index 3, a repetition of index 2, and "
                                                                  "it took effect: a read returns a different value "
                                                                  "than the client was told");
-    assert_true(b->likely);
+    assert_true(b->doubts);
     assert_non_null(facts_finding(f, RAFT_EXACTLY_ONCE));
     assert_null(facts_finding(f, RAFT_LINEARIZABLE_READS));
 }

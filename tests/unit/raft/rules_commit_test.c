@@ -37,7 +37,7 @@ static void an_earlier_term_by_counting(void **state)
     assert_int_equal(b->spoils, RAFT_SPOILS_COMMIT);
     assert_int_equal(b->index, 2);
     assert_int_equal(b->term, 4);
-    assert_false(b->likely);
+    assert_false(b->doubts);
     assert_int_equal(b->healed.how, RAFT_HOW_NONE);
     assert_int_equal(b->reasons, 2);
     assert_string_equal(said(&b->reason[0].says), "has index 2 of term 2 in its log");
@@ -122,7 +122,7 @@ static void nobody_acknowledged(void **state)
     const struct raft_break *b =
         break_is_at(f, RAFT_T09, 0, written, "s0, leader of term 2, committed index 2 without acknowledgements of a majority: "
                                              "no follower had acknowledged it");
-    assert_false(b->likely);
+    assert_false(b->doubts);
     assert_int_equal(b->spoils, RAFT_SPOILS_COMMIT);
 }
 
@@ -199,7 +199,7 @@ static void nobody_knows_the_members(void **state)
     facts_sent(&f, 0, 2, 2, 2, 2, HEARTBEAT, 2);
     const struct raft_break *b = break_find(&f, RAFT_T09);
     assert_non_null(b);
-    assert_true(b->likely);
+    assert_true(b->doubts);
     assert_string_equal(
         said(&b->settle),
         "the configuration of the cluster was not seen: all known servers were assumed to be voters; "
@@ -228,7 +228,7 @@ static void the_members_are_known_later(void **state)
     facts_name(&f);
     facts_sent(&f, 0, 1, 2, 3, 2, HEARTBEAT, 3);
     facts_answer(&f, 1, 0, 2, false, 0);
-    assert_true(break_find(&f, RAFT_T09)->likely);
+    assert_true(break_find(&f, RAFT_T09)->doubts);
     grown_log_sent(&f);
     breaks_none(&f);
     facts_fini(&f);
@@ -249,7 +249,7 @@ static void the_first_members_are_known_later(void **state)
     first.entry = &latest;
     facts_tell(&f, 0, &(struct raft_fact){.kind = RAFT_FACT_SENT, .message = &first});
     facts_answer(&f, 1, 0, 2, false, 0);
-    assert_true(break_find(&f, RAFT_T09)->likely);
+    assert_true(break_find(&f, RAFT_T09)->doubts);
     grown_log_sent(&f);
     breaks_none(&f);
     facts_fini(&f);

@@ -86,7 +86,7 @@ static void one_revision_has_two_contents(void **state)
     struct facts *f = *state;
     written(f, 0, 3, 3, 30);
     written(f, 1, 3, 3, 31);
-    assert_true(break_find(f, RAFT_T24)->likely);
+    assert_true(break_find(f, RAFT_T24)->doubts);
     assert_null(break_find(f, RAFT_T23));
 }
 
@@ -142,7 +142,7 @@ static void an_entry_is_skipped_after_an_index_that_was_ahead(void **state)
     written(f, 0, 5, 3, 30);
     assert_false(break_is_at(f, RAFT_T23, 1, at,
                              "s1 resumed after index 4, which its database claimed to hold but had not applied")
-                     ->likely);
+                     ->doubts);
 }
 
 static void entries_are_applied_again(void **state)
@@ -172,7 +172,7 @@ static void a_restart_is_suspected_until_the_nodes_agree(void **state)
     assert_true(
         break_is_at(f, RAFT_T23, 1, at,
                     "s1 skipped or repeated entries after its restart at index 5: its database has differed since then")
-            ->likely);
+            ->doubts);
 }
 
 static void logs_that_differ_explain_it(void **state)
@@ -208,7 +208,7 @@ static void an_early_index_is_no_violation_if_the_node_runs_on(void **state)
     findings_none(f);
     const struct raft_break *b = break_is_at(
         f, RAFT_T23, 1, at, "s1 stored index 5 in its database before that entry's change; a restart would skip it");
-    assert_true(b->is_latent && !b->likely);
+    assert_true(b->is_latent && !b->doubts);
     assert_string_equal(b->former_shape, "fewer");
 
     written(f, 2, 7, 5, 50); /* The comparison goes on. */
@@ -221,7 +221,7 @@ static void a_restart_at_an_early_index_skips_the_entry(void **state)
     const uint64_t at = index_stored_early(f);
     reopened(f, 1, 5, 2, 20);
     const struct raft_break *b = break_find(f, RAFT_T23);
-    assert_true(f->model->breaks == 1 && b->at.sequence == at && !b->likely);
+    assert_true(f->model->breaks == 1 && b->at.sequence == at && !b->doubts);
     assert_string_equal(said(&b->says),
                         "s1 stored index 5 before that entry's change, restarted there, and skipped the entry");
     assert_true(cause_depends(f->model, facts_finding(f, RAFT_STATE_DETERMINISM), b));
@@ -267,7 +267,7 @@ static void either_write_may_have_the_wrong_index(void **state)
     assert_int_equal(f->model->breaks, 2);
     assert_true(f->model->rule_break[0].at.sequence == first && f->model->rule_break[1].at.sequence == second);
     reopened(f, 1, 5, 4, 40);
-    assert_true(f->model->rule_break[2].likely);
+    assert_true(f->model->rule_break[2].doubts);
 }
 
 /* --- the first key that differs --- */

@@ -162,7 +162,7 @@ static void acknowledged_early(void **state)
     facts_answer(f, 1, 0, 1, true, 2);
     const struct raft_break *b = assert_break(f, RAFT_T05, f->sequence[1], "s1 acknowledged index 2 to s0 in term 1 before"
                                               " it was on stable storage");
-    assert_false(b->likely);
+    assert_false(b->doubts);
     assert_int_equal(b->healed.how, RAFT_HOW_NONE);
     entry(f, SYNCED, 2, 1);
     assert_int_equal(break_find(f, RAFT_T05)->healed.sequence, f->sequence[1]); /* from here on nothing comes of it */
@@ -581,7 +581,7 @@ static void files_not_read(void **state)
     stable(f, 1, 3, 1);
     restart(f);
     ask_for_votes(f, 2, 2, 1);
-    assert_true(break_find(f, RAFT_T14)->likely);
+    assert_true(break_find(f, RAFT_T14)->doubts);
 }
 
 static void tail_back(void **state)

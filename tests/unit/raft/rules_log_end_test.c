@@ -32,7 +32,7 @@ static void last_log_term_is_too_high(void **state)
     uint64_t asked = ask_for_vote(f, 1, 4, 3, 3);
     const struct raft_break *b = break_is_at(
         f, RAFT_T03, 1, asked, "s1 asked for votes in term 4 with lastLogTerm 3, but its entry at index 3 has term 2");
-    assert_false(b->likely);
+    assert_false(b->doubts);
 }
 
 static void vote_arrives(struct facts *f, unsigned voter, unsigned candidate, uint64_t term)

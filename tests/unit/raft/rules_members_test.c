@@ -425,7 +425,7 @@ static void first_leaves_out_voters(void **state)
                                              "s0, leader of term 1, left out servers that had elected it from its "
                                              "first configuration, s0 s1: 2 of 5 servers can now commit");
     assert_true(b->harmless);
-    assert_false(b->likely);
+    assert_false(b->doubts);
 
     moves_elect(f, 2, 2, 0, 0, "34");
     facts_append(f, 2, true, 1, 2, "b");
@@ -443,7 +443,7 @@ static void first_reaches_a_majority(void **state)
 {
     struct facts *f = *state;
     found(f, "12", "0 1");
-    assert_true(break_find(f, RAFT_T19)->likely); /* s3 and s4 might not be voters. */
+    assert_true(break_find(f, RAFT_T19)->doubts); /* s3 and s4 might not be voters. */
     moves_replicate(f, 0, 1, 1, 0, 0, ENTRIES(E(1, "a")), 0);
     assert_int_equal(break_find(f, RAFT_T19)->healed.how, RAFT_HOW_NONE);
     moves_replicate(f, 0, 2, 1, 0, 0, ENTRIES(E(1, "a")), 0);

@@ -80,7 +80,7 @@ static void story_breaks(bool do_all_print, const char *const *text, const char 
         const int added = snprintf(found + used, sizeof found - used, "%s%s@%s", used ? " " : "",
                                    raft_classes[b->class].id, m->node[b->at.node].id);
         assert_in_range(added, 1, sizeof found - used - 1);
-        assert_true(b->likely);
+        assert_true(b->doubts);
     }
     assert_string_equal(found, wanted);
     facts_fini(&s.facts);

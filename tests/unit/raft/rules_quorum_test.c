@@ -152,7 +152,7 @@ static void nuraft_may_have_a_custom_quorum(void **state)
     sends_index_4(f);
     commits_index_4(f);
     assert_true(break_find(f, RAFT_T09)->harmless);
-    assert_true(break_find(f, RAFT_T09)->likely);
+    assert_true(break_find(f, RAFT_T09)->doubts);
 }
 
 /* --- heartbeats with a commit index --- */

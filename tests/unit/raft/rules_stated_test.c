@@ -40,7 +40,7 @@ static void held_by_the_leader_alone(void **state)
     facts_state(f, 0, RAFT_FACT_COMMIT, 2, 0);
     const struct raft_break *b = break_find(f, RAFT_T09);
     assert_non_null(b);
-    assert_true(b->likely); /* one may have acknowledged it before it said so */
+    assert_true(b->doubts); /* one may have acknowledged it before it said so */
 }
 
 /* The others have stated no entry yet, so it is open whether they state their logs at all. */

@@ -105,7 +105,7 @@ static void two_votes_in_a_term(void **state)
     const struct raft_break *b = break_is_among(f, RAFT_T01, 2, 4, "s2 voted for s1 in term 3, in which it had voted for s0");
     assert_int_equal(b->spoils, RAFT_SPOILS_ELECTION);
     assert_int_equal(b->term, 3);
-    assert_false(b->likely || b->harmless);
+    assert_false(b->doubts || b->harmless);
     assert_int_equal(b->reasons, 2);
     assert_int_equal(b->reason[0].at.sequence, 2);
     assert_string_equal(said(&b->reason[0].says), "votes for s0 in term 3");
@@ -125,7 +125,7 @@ static void two_votes_of_somebody_unrecorded(void **state)
     result(f, RECEIVED, 9, 1, 3, true);
     const struct raft_break *b = break_is_among(f, RAFT_T01, 1, f->sequence[1], "node 9 voted for s1 in term 3, in which it had voted for s0");
     assert_true(b->unrecorded);
-    assert_true(b->likely);
+    assert_true(b->doubts);
     assert_string_equal(b->peer, "9");
     assert_int_equal(b->reasons, 1);
 }
@@ -354,7 +354,7 @@ static void a_vote_for_a_log_that_is_behind(void **state)
     result(f, SENT, 2, 1, 3, true);
     const struct raft_break *b = break_is_among(f, RAFT_T04, 2, 4, "s2 voted for s1 in term 3, whose log ends at index 5 of term 1: its "
                                                                  "own ends at index 2 of term 2");
-    assert_false(b->likely);
+    assert_false(b->doubts);
     assert_int_equal(b->reasons, 2);
     assert_int_equal(b->reason[0].at.sequence, 2);
     assert_string_equal(said(&b->reason[0].says), "has index 2 of term 2 in its log");
@@ -384,7 +384,7 @@ static void a_log_known_by_acknowledgements(void **state)
     facts_vote(f, 2, 1, 2);
     const struct raft_break *b = break_is_among(f, RAFT_T04, 2, 4, "s2 voted for s1 in term 2, whose log ends at index 0 of term 0: its "
                                                                  "own ends at index 2 of term 1");
-    assert_false(b->likely);
+    assert_false(b->doubts);
 }
 
 /* What it was sent and has not answered may have replaced the end of its log. */
@@ -425,7 +425,7 @@ static void a_log_known_by_the_candidates_marks(void **state)
     facts_tell(f, 2, &vote);
     const struct raft_break *b = break_is_among(f, RAFT_T04, 2, 3, "s2 voted for s1 in term 2, whose log ends at index 1 of term 1: its "
                                                                  "own ends at index 2 of term 1");
-    assert_true(b->likely);
+    assert_true(b->doubts);
 }
 
 /* What its files say it may have read wrong: the vote is right by what it has. */
@@ -453,7 +453,7 @@ static void a_vote_for_an_earlier_term(void **state)
     const struct raft_break *b = break_is_among(f, RAFT_T02, 0, 4, "s0 became leader of term 3 counting a vote for another term, sent by s1");
     assert_int_equal(b->spoils, RAFT_SPOILS_ELECTION);
     assert_int_equal(b->term, 3);
-    assert_false(b->likely);
+    assert_false(b->doubts);
     assert_int_equal(b->reasons, 1);
     assert_int_equal(b->reason[0].at.sequence, 5);
 }
@@ -568,7 +568,7 @@ static void an_election_by_marks(void **state)
     assert_none(f);
     raft_model_finish(f->model);
     const struct raft_break *b = break_is_among(f, RAFT_T02, 0, 5, "s0 became leader of term 3 without votes of a majority");
-    assert_true(b->likely);
+    assert_true(b->doubts);
     assert_int_equal(f->model->breaks, 1);
 }
 
@@ -593,7 +593,7 @@ static void without_a_configuration(void **state)
         ask(f, SENT, 0, to, 2, 0, 0);
     result(f, BOTH, 1, 0, 2, true);
     heartbeat(f, SENT, 0, 1, 2);
-    assert_true(break_find(f, RAFT_T02)->likely);
+    assert_true(break_find(f, RAFT_T02)->doubts);
 }
 
 /* T19: elected by members that its log does not name any more. */
@@ -916,7 +916,7 @@ static void a_request_that_is_followed(void **state)
     const struct raft_break *b =
         break_is_among(f, RAFT_T22, 1, sequence, "s1 adopted term 3 from a RequestVote of s2, 10.0 ms after it had heard from its leader");
     assert_int_equal(b->spoils, RAFT_SPOILS_NOTHING);
-    assert_false(b->likely);
+    assert_false(b->doubts);
     assert_int_equal(b->reasons, 2);
 }
 
@@ -1093,7 +1093,7 @@ static void a_pre_vote_between_two_heartbeats(void **state)
     hears_at(f, 2230 * MS);
     const struct raft_break *b =
         break_is_among(f, RAFT_T22, 1, sequence, "s1 granted s2 a pre-vote 15.0 ms after it had heard from its leader");
-    assert_true(b->likely);
+    assert_true(b->doubts);
     assert_int_equal(b->reasons, 2);
     assert_string_equal(said(&b->reason[1].says), "hears from the leader of term 2 again");
 }

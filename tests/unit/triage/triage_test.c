@@ -304,7 +304,7 @@ static void a_failure_is_named_by_what_is_certain(void **state)
         {.class = RAFT_T13, .spoils = RAFT_SPOILS_NOTHING, .at.order = 9},
         {.class = RAFT_T05, .spoils = RAFT_SPOILS_ACK, .at.order = 30},
         {.class = RAFT_T07, .spoils = RAFT_SPOILS_COMMIT, .at.order = 20},
-        {.class = RAFT_T22, .spoils = RAFT_SPOILS_TERM, .at.order = 3, .likely = true},
+        {.class = RAFT_T22, .spoils = RAFT_SPOILS_TERM, .at.order = 3, .doubts = DOUBT_TIMEOUT},
     };
     struct raft_cluster cluster = {0};
     const struct raft_model m = {.cluster = &cluster, .clusters = 1, .rule_break = rules, .breaks = 4};

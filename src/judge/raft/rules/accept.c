@@ -172,7 +172,7 @@ static void report_gap(struct step *s, const struct raft_pending *p)
     break_text(b, "gap", "{} accepted AppendEntries after index {}, although it had not received that index",
                say_subject(n->name), say_index(p->previous));
     if (!n->disk)
-        break_likely(b, "its log was not seen, only the messages that it received");
+        break_likely(b, SIGHT_LOG, "its log was not seen, only the messages that it received");
 }
 
 static void report_inconsistent(struct step *s, const struct raft_pending *p)
@@ -191,6 +191,7 @@ static void report_inconsistent(struct step *s, const struct raft_pending *p)
     break_holds(b, n, slot);
     if (b && !n->own_log) {
         b->harmless = true;
+        break_infers_log(b, n);
     } else if (s->fact->kind == RAFT_FACT_SENT && p->count && s->fact->message->match != pending_end(p)) {
         break_or(b, RAFT_T12, "it may have rejected the entries and reported success");
     }

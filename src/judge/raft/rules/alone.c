@@ -70,7 +70,8 @@ static void check_answer(struct step *s, const struct open_write *w, const struc
     if (has_entry && !is_synced(n, first))
         return;
     b->harmless = true;
-    break_likely(b, "the answer does not name its log index, so the entry may belong to another request");
+    break_likely(b, SIGHT_CLIENTS,
+                 "the answer does not name its log index, so the entry may belong to another request");
 }
 
 /* The entry was synced, or was still there after a restart. */

@@ -185,7 +185,7 @@ static void overtaken_broken(struct step *s, struct machine *m)
     struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, e->term, e->index, "overtaken");
     break_text(b, "overtaken", "{} handed index {} to its state machine after a snapshot up to index {}",
                say_subject(s->node->name), say_index(e->index), say_index(m->restored));
-    break_likely(b, "the state machine may ignore entries that its snapshot has");
+    break_likely(b, SIGHT_STATES, "the state machine may ignore entries that its snapshot has");
     m->overtaken = e->index;
 }
 
@@ -405,7 +405,7 @@ static bool check_late(struct step *s, struct apply *a, const struct raft_varian
         b->at = m->late_at;
         break_reason(b, &m->at, "applies index {}", say_index(m->applied));
     }
-    break_likely(b,
+    break_likely(b, SIGHT_APPLIES,
                  "this is inferred from its state after index {}, which differs from the state of {}; instrumenting "
                  "each apply with a state digest would confirm it",
                  say_index(v->index), say_node(s->model->node[of.node == s->node ? other : node].name));
@@ -428,7 +428,7 @@ static bool check_tempted(struct step *s, const struct raft_variant *v)
                say_subject(s->node->name), say_index(t->index), say_term(t->log_term), say_index(t->commit));
     if (b)
         b->at = t->at;
-    break_likely(b,
+    break_likely(b, SIGHT_APPLIES,
                  "the applies are inferred from its state, which differs from the state of {} after the same log; "
                  "instrumenting the applies would confirm it",
                  say_node(s->model->node[v->applied.node].name));
@@ -457,8 +457,9 @@ static void check_repeated(struct step *s, const struct raft_variant *v, uint64_
         break_reason(b, &v->applied, "applies index {}: its state becomes {}", say_index(v->index),
                      say_digest(v->state));
     break_at_apply(s, b, v->index);
-    break_likely(b, "the command is assumed to be a retry because it was sent twice; instrumenting the client's "
-                    "request would confirm it");
+    break_likely(b, SIGHT_CLIENTS,
+                 "the command is assumed to be a retry because it was sent twice; instrumenting the client's "
+                 "request would confirm it");
 }
 
 /* T23, not seen itself: the others agree, so chance or clock did not part them; this one's state began with a snapshot that
@@ -479,7 +480,8 @@ static bool check_after_snapshot(struct step *s, const struct apply *a, const st
                      say_digest(v->state));
     break_at_apply(s, b, m->installed + 1);
     break_likely(
-        b, "individual applies after the snapshot were not seen; instrumenting them would show which entry it skipped");
+        b, SIGHT_APPLIES,
+        "individual applies after the snapshot were not seen; instrumenting them would show which entry it skipped");
     return true;
 }
 
@@ -534,8 +536,9 @@ static void check_outcome(struct step *s, struct apply *a)
                      say_digest(v->state));
     break_at_apply(s, b, v->index);
     if (b && (!equal_before(s, v) || !is_each(s->fact)))
-        break_likely(b, "the states may have differed earlier, or a node may have applied the entry twice; "
-                        "instrumenting every apply would show which");
+        break_likely(b, SIGHT_APPLIES,
+                     "the states may have differed earlier, or a node may have applied the entry twice; "
+                     "instrumenting every apply would show which");
 }
 
 /* --- the facts --- */

@@ -169,7 +169,7 @@ static void answered_otherwise(struct step *s, const struct once *o, const struc
         return;
     struct raft_break *open = break_open(s, RAFT_T23, RAFT_SPOILS_STATE, "once");
     if (open && open->index == m->match && certain)
-        open->likely = false; /* what the state alone did not say */
+        open->doubts = 0; /* what the state alone did not say */
     struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, s->node->term, m->match, "once");
     break_text(b, "once",
                "{} applied a retried client command again: the second answer is different",
@@ -177,8 +177,9 @@ static void answered_otherwise(struct step *s, const struct once *o, const struc
     break_reason(b, &o->at, "answers the command for the first time");
     break_reason(b, &o->again, "is sent the command again");
     if (!certain)
-        break_likely(b, "its log was not seen, so it may have lost the first copy of the command; its log on disk, or "
-                        "instrumentation, would show it");
+        break_likely(b, SIGHT_LOG,
+                     "its log was not seen, so it may have lost the first copy of the command; its log on disk, or "
+                     "instrumentation, would show it");
     twice_finding(s, &o->at, o->index, m->match, certain);
 }
 
@@ -222,7 +223,8 @@ static void check_effect(struct step *s, const struct clients *c)
     if (b)
         break_reason(b, &w->applied, "applies index {}: its state becomes {}", say_index(earlier),
                      say_digest(w->state));
-    break_likely(b, "the change may only be in its client session data; its answers to clients would show it");
+    break_likely(b, SIGHT_CLIENTS,
+                 "the change may only be in its client session data; its answers to clients would show it");
     twice_finding(s, &w->applied, earlier, index, true);
 }
 
@@ -325,7 +327,8 @@ static bool read_shows_repetition(struct step *s, const struct clients *c, const
     break_reason(b, &due->at, "answers the command for the first time");
     break_reason(b, &o->again, "is sent the command again");
     break_likely(
-        b, "something other than the repetition may have corrupted the state; instrumenting the state would show it");
+        b, SIGHT_STATES,
+        "something other than the repetition may have corrupted the state; instrumenting the state would show it");
     twice_finding(s, &due->at, due->index, again, true);
     return true;
 }
@@ -383,9 +386,10 @@ static bool check_read(struct step *s, const struct clients *c, const struct rea
         break_reason(b, &r->asked.at, "is asked for a read");
     miscount_reasons(s, &wrong, b);
     if (!stale && !members)
-        break_likely(b, "the members of the cluster were not seen, so the majority is not known");
+        break_likely(b, SIGHT_MEMBERS, "the members of the cluster were not seen, so the majority is not known");
     if (stale && r->read_index && r->read_index < missed->log_end)
-        break_likely(b, "the index of the missed write is not known; the read index from {} may have been too low",
+        break_likely(b, SIGHT_CLIENTS,
+                     "the index of the missed write is not known; the read index from {} may have been too low",
                      say_node(s->model->node[r->given_at.node].name));
     return false;
 }
@@ -413,7 +417,8 @@ static void premature_report(struct step *s, const struct conflict_side *side, c
                say_subject(s->node->name), say_text(side->request.key), say_index(side->log_begin));
     break_reason(b, asked, "is asked to write \"{}\"", say_text(side->request.key));
     if (!node_leads(s->node))
-        break_likely(b, "it did not lead, and the leader may have committed more than the recording shows");
+        break_likely(b, SIGHT_COMMITS,
+                     "it did not lead, and the leader may have committed more than the recording shows");
 }
 
 static void side_capture(struct step *s, struct conflict_side *side)
@@ -535,8 +540,9 @@ static void note_unapplied(struct step *s, struct clients *c, const struct read 
     break_text(b, "unapplied", "{} did not apply a write of \"{}\" that it had committed: its commit index is {}",
                say_subject(s->node->name), say_text(r->key), say_index(s->node->commit));
     break_reason(b, &r->asked.at, "is asked to read \"{}\"", say_text(r->key));
-    break_likely(b, "its database never reached that write, but the run may have ended too early; then the read did "
-                    "not wait for the state machine");
+    break_likely(b, SIGHT_APPLIES,
+                 "its database never reached that write, but the run may have ended too early; then the read did "
+                 "not wait for the state machine");
 }
 
 static bool is_unapplied(const struct raft_break *b)

@@ -76,7 +76,7 @@ static void finish(struct raft_model *m, void *state)
         const bool has_unread_files = m->cluster[b->cluster].stated_dialect.reports_loaded_log;
         if (is_loss && fault_before(m, &b->at, FAULT_DAMAGE)) {
             environment_blame(b, "damaged");
-            b->likely = false;
+            b->doubts = 0;
             sentence_say(&b->says, " (one of its files had been damaged)");
         } else if (may_follow_from_damage(b, has_unread_files) && fault_before(m, &b->at, FAULT_DAMAGE)) {
             break_or(b, b->class, "DRD does not know what the node made of the damaged bytes");
@@ -85,7 +85,7 @@ static void finish(struct raft_model *m, void *state)
         } else if (has_unread_files && follows_power_failure(m, b)) {
             environment_blame(b, "power");
             sentence_say(&b->says, " (it had a power failure)");
-            break_likely(b, "its writes to the log were not read: it had probably not synced the entries");
+            break_likely(b, SIGHT_DISK, "its writes to the log were not read: it had probably not synced the entries");
         }
     }
 }

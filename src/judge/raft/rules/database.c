@@ -119,7 +119,8 @@ static void blame_ahead(struct step *s, const struct database *d)
     break_reason(b, &d->ahead.at, "stores index {} in its database, while the logs end at index {}",
                  say_index(d->ahead.index), say_index(d->ahead.log_end));
     if (!d->resumed.log_end)
-        break_likely(b, "the stored index was ahead of the log at another time; for index {} this was not seen",
+        break_likely(b, SIGHT_APPLIES,
+                     "the stored index was ahead of the log at another time; for index {} this was not seen",
                      say_index(d->resumed.index));
     if (b)
         b->at = d->resumed.at;
@@ -132,7 +133,7 @@ static void blame_resume(struct step *s, const struct database *d)
     break_text(b, shape, "{} skipped or repeated entries after {} at index {}: its database has differed since then",
                say_subject(s->node->name), say_text(d->is_installed ? "it installed a snapshot" : "its restart"),
                say_index(d->resumed.index));
-    break_likely(b,
+    break_likely(b, SIGHT_APPLIES,
                  "individual applies were not seen; an entry may also have had a different outcome on this node (T24)");
     if (b)
         b->at = d->resumed.at;
@@ -144,7 +145,8 @@ static void blame_outcome(struct step *s, const struct point *p, const struct po
     struct raft_break *b = break_add(s, RAFT_T24, RAFT_SPOILS_STATE, s->node->term, index, "");
     break_text(b, "outcome", "{} and {} have different states after the same entries, up to index {}",
                say_node(s->model->node[other->at.node].name), say_node(s->node->name), say_index(index));
-    break_likely(b, "individual applies were not seen; a node may also have skipped or repeated an entry (T23)");
+    break_likely(b, SIGHT_APPLIES,
+                 "individual applies were not seen; a node may also have skipped or repeated an entry (T23)");
     const struct raft_witness *learnt = commit_learnt(s->node, p->index);
     if (b && learnt)
         b->at = *learnt;
@@ -186,7 +188,8 @@ static void blame_snapshot(struct step *s, const struct database *d)
     struct raft_break *b = break_add(s, RAFT_T16, RAFT_SPOILS_STATE, s->node->term, d->snapshot, "not loaded");
     break_text(b, "not-loaded", "{} installed a snapshot up to index {}, but kept using its old database",
                say_subject(s->node->name), say_index(d->snapshot));
-    break_likely(b, "it was not seen to open the database of the snapshot; it may also have skipped entries (T23)");
+    break_likely(b, SIGHT_APPLIES,
+                 "it was not seen to open the database of the snapshot; it may also have skipped entries (T23)");
     if (b)
         b->at = d->snapshot_at;
 }

@@ -272,10 +272,12 @@ static void elected_without(struct election *e, const struct raft_members *membe
                say_term(e->term), say_text(wrong_words[wrong]), say_text(ballot ? ", sent by " : ""),
                say_node(ballot ? step_peer(s, ballot->from) : ""));
     if (!members)
-        break_likely(b, "the configuration of the cluster was not seen: all known servers were assumed to be voters; "
-                        "record the cluster from its start, or instrument its configuration");
+        break_likely(b, SIGHT_MEMBERS,
+                     "the configuration of the cluster was not seen: all known servers were assumed to be voters; "
+                     "record the cluster from its start, or instrument its configuration");
     else if (!ballot)
-        break_likely(b, "no vote was seen that it could have counted by mistake: some messages may not have been decoded");
+        break_likely(b, SIGHT_MESSAGES,
+                     "no vote was seen that it could have counted by mistake: some messages may not have been decoded");
     if (other)
         break_or(b, RAFT_T19, "its votes are a majority of an older configuration");
     quorum_doubt(s, b);
@@ -377,7 +379,8 @@ static void claim_check(struct step *s, struct votes *votes, size_t claim)
     break_text(b, "unseen", "{} became leader of term {} without votes of a majority", say_subject(s->node->name),
                say_term(term));
     if (!has_messages)
-        break_likely(b, "its votes were not seen, only what the voters report, because DRD cannot read its messages");
+        break_likely(b, SIGHT_MESSAGES,
+                     "its votes were not seen, only what the voters report, because DRD cannot read its messages");
     if (votes->claim[claim].is_elected) { /* Earlier releases reported this. conclude/conclude.c drops it, and keeps the fingerprint. */
         b->harmless = true;
         b->former_shape = b->shape;

@@ -94,7 +94,7 @@ void electorate_check_election(struct step *s, const struct votes *votes, size_t
     b->at = *leads;
     break_text(b, "unseen", "{} became leader of term {} without votes of a majority", say_subject(s->node->name),
                say_term(term));
-    break_likely(b, ASSUMPTION);
+    break_likely(b, SIGHT_MEMBERS, ASSUMPTION);
     b->harmless = !lacks_majority(&members);
     b->is_latent = true;
 }
@@ -135,7 +135,7 @@ static void commit_recount(const struct step *leader, const struct votes *votes,
     }
     b->harmless = !lacks_majority(&t);
     if (!b->harmless)
-        break_likely(b, ASSUMPTION);
+        break_likely(b, SIGHT_MEMBERS, ASSUMPTION);
 }
 
 /* rules/stated.c has found these commits by counting all nodes. */

@@ -40,7 +40,7 @@ uint64_t applied_before(struct step *s, const struct raft_variant *v);
 
 /* holds.c. Both accept NULL for the break. */
 
-/* Adds the reason that the node has this entry. If that is only inferred, the break is only likely. */
+/* Adds the reason that the node has this entry. If that is only inferred, the break is only possible. */
 void break_holds(struct raft_break *b, const struct raft_node *n, const struct raft_slot *slot);
 void break_infers_log(struct raft_break *b, const struct raft_node *n);
 

@@ -176,8 +176,9 @@ static void disrupted(struct step *s, const struct disruption *d, bool certain, 
     if (certain)
         return;
     break_reason(b, again, "hears from the leader of term {} again", say_term(d->led));
-    break_likely(b, "no election timer was seen to expire, so the election timeout is unknown; a longer run would "
-                    "show it");
+    break_likely(b, DOUBT_TIMEOUT,
+                 "no election timer was seen to expire, so the election timeout is unknown; a longer run would "
+                 "show it");
 }
 
 /* Followed. While it is not known how long these servers wait for a leader, only its next message shows that it lived. */

@@ -5,14 +5,15 @@ void break_holds(struct raft_break *b, const struct raft_node *n, const struct r
 {
     if (!b || !slot)
         return;
-    break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(slot->variant->index),
+    struct raft_witness held = slot->witness;
+    held.inferred = !raft_slot_is_seen(n, slot);
+    break_reason(b, &held, "has index {} of term {} in its log", say_index(slot->variant->index),
                  say_term(slot->variant->term));
-    if (!raft_slot_is_seen(n, slot))
-        break_infers_log(b, n);
 }
 
 void break_infers_log(struct raft_break *b, const struct raft_node *n)
 {
-    break_likely(b, "the log of {} is inferred from its messages; its files, or instrumentation, would confirm it",
+    break_likely(b, SIGHT_LOG,
+                 "the log of {} is inferred from its messages; its files, or instrumentation, would confirm it",
                  say_node(n->name));
 }

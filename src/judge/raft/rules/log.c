@@ -616,7 +616,9 @@ static void check_snapshot_back(struct step *s, const struct journal *j)
                say_subject(n->name), say_index(f->index), say_index(had));
     const struct raft_slot *next = raft_node_slot(s->node, f->index + 1);
     if (next && next->committed.how == RAFT_HOW_FOLLOWED && MAX(n->stated_commit[0], n->stated_commit[1]) <= f->index)
-        break_likely(b, "its commit index is inferred from the messages that it acknowledged; instrumentation would show it");
+        break_likely(
+            b, SIGHT_COMMITS,
+            "its commit index is inferred from the messages that it acknowledged; instrumentation would show it");
     reason_of_append(s, b, &j->append);
 }
 

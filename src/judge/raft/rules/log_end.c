@@ -90,7 +90,8 @@ static void check_overwritten(struct step *s, const struct raft_entry *e)
     break_text(b, "missed", "{} restarted without index {} of term {}, which its files hold",
                say_subject(s->node->name), say_index(e->index), say_term(slot->variant->term));
     break_reason(b, &overwritten, "overwrites index {} without deleting it first", say_index(e->index));
-    break_likely(b, "this is inferred: it voted for a log that lacks the entry, and later overwrote the entry");
+    break_likely(b, SIGHT_LOG,
+                 "this is inferred: it voted for a log that lacks the entry, and later overwrote the entry");
 }
 
 /* --- replaced entries return at a restart (T14) --- */

@@ -160,7 +160,8 @@ static void check_first(struct step *s)
     b->harmless = b->is_latent = true;
     b->last = index;
     if (!all_voted)
-        break_likely(b, "no earlier configuration was seen: all known servers were assumed to be voters");
+        break_likely(b, SIGHT_MEMBERS,
+                     "no earlier configuration was seen: all known servers were assumed to be voters");
 }
 
 static void heal_first(struct step *s)

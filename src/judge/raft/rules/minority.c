@@ -213,6 +213,7 @@ void minority_report(struct step *s, struct commits *all, uint64_t index)
     if (members_at(book, index))
         return;
 
-    break_likely(b, "the configuration of the cluster was not seen: all known servers were assumed to be voters; "
-                    "record the cluster from its start, or instrument its configuration");
+    break_likely(b, SIGHT_MEMBERS,
+                 "the configuration of the cluster was not seen: all known servers were assumed to be voters; "
+                 "record the cluster from its start, or instrument its configuration");
 }

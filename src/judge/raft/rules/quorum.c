@@ -32,14 +32,15 @@ void quorum_doubt(const struct step *s, struct raft_break *b)
     if (b && step_dialect(s)->infers_members) {
         const struct raft_members *members = members_at(&s->node->book, UINT64_MAX);
         b->harmless = true;
-        break_likely(b, !members || members->is_inferred ? "DRD took all nodes that exchanged messages for voters"
-                                                         : "DRD guessed the meaning of the messages from their fields");
+        break_likely(b, SIGHT_MEMBERS,
+                     !members || members->is_inferred ? "DRD took all nodes that exchanged messages for voters"
+                                                      : "DRD guessed the meaning of the messages from their fields");
     }
     if (!b || !step_dialect(s)->custom_quorums)
         return;
 
     b->harmless = true;
-    break_likely(b, "this library lets the application set quorum sizes, and no message shows them");
+    break_likely(b, SIGHT_MEMBERS, "this library lets the application set quorum sizes, and no message shows them");
 }
 
 /* ---- commits without a majority of inferred members ---- */

@@ -96,7 +96,7 @@ static void report(struct step *s, const struct follower *f, const char *leader)
     break_text(b, "denied",
                "{} acknowledged index {} to {} in term {}, and then kept refusing heartbeats after that entry",
                say_subject(s->node->name), say_index(f->index), say_node(step_peer(s, leader)), say_term(f->term));
-    break_likely(b, "its log was not seen; it may have {}, or its consistency check is wrong",
+    break_likely(b, SIGHT_LOG, "its log was not seen; it may have {}, or its consistency check is wrong",
                  say_text(may_conflict ? "kept a conflicting entry" : "dropped or misplaced the entry"));
 }
 

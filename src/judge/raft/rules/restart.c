@@ -192,8 +192,9 @@ void restart_announces(struct step *s, struct disk *d, const struct raft_message
                      say_term(had->term));
     before_crash(b, d);
     if (!d->read_log)
-        break_likely(b, "the files that it read back were not seen: they may already have been lost; its data "
-                        "directory before the restart would show it");
+        break_likely(b, SIGHT_DISK,
+                     "the files that it read back were not seen: they may already have been lost; its data "
+                     "directory before the restart would show it");
     if (b && read) { /* what it read was right: it went wrong when it began, and shows now */
         struct raft_witness said = b->at;
         b->at = d->loaded_at;
@@ -323,7 +324,8 @@ static void check_loaded_less(struct step *s, struct disk *d)
                say_subject(s->node->name), say_index(d->cut.index), say_index(d->held.index));
     break_reason(b, &d->held.at, "has index {} in its log", say_index(d->held.index));
     break_reason(b, &votes, "votes in term {} without that entry", say_term(s->fact->term));
-    break_likely(b, "the entries may never have been on stable storage; files in a supported format would show it");
+    break_likely(b, SIGHT_DISK,
+                 "the entries may never have been on stable storage; files in a supported format would show it");
     b->at = d->cut.at;
     b->harmless = true;
 }
@@ -352,7 +354,8 @@ void restart_votes(struct step *s, struct disk *d)
     before_crash(b, d);
     if (b)
         b->at = d->cut.at;
-    break_likely(b, "the entries may never have been on stable storage; files in a supported format would show it");
+    break_likely(b, SIGHT_DISK,
+                 "the entries may never have been on stable storage; files in a supported format would show it");
     d->cut.at.how = RAFT_HOW_NONE;
 }
 
@@ -380,8 +383,9 @@ void restart_leads(struct step *s, const struct disk *d, const struct raft_messa
                say_subject(s->node->name), say_index(v->index));
     break_reason(b, &v->committed, "has committed index {}", say_index(v->index));
     before_crash(b, d);
-    break_likely(b, "the files that it read back were not seen: they may already have been lost; its data directory "
-                    "before the restart would show it");
+    break_likely(b, SIGHT_DISK,
+                 "the files that it read back were not seen: they may already have been lost; its data directory "
+                 "before the restart would show it");
 }
 
 /* If only messages are read, an election is the first sign of a lost log. `m` asks for a vote, or grants one. */
@@ -397,7 +401,7 @@ void restart_elects(struct step *s, const struct disk *d, const struct raft_mess
                say_index(d->committed));
     break_reason(b, &d->committed_at, "has committed index {}", say_index(d->committed));
     before_crash(b, d);
-    break_likely(b, "its files were not read: check that it syncs its log, and loads it at a restart");
+    break_likely(b, SIGHT_DISK, "its files were not read: check that it syncs its log, and loads it at a restart");
 }
 
 /* A second vote in a term, after the first was given before the restart. */

@@ -89,7 +89,7 @@ static bool is_unseen_count(const struct raft_model *m, const struct raft_break 
 {
     const struct raft_node *leader = &m->node[b->at.node];
     const bool is_count = b->class == RAFT_T07 || b->class == RAFT_T09;
-    return is_count && b->likely && leader->is_sampled && !leader->book.exchanges;
+    return is_count && b->doubts && leader->is_sampled && !leader->book.exchanges;
 }
 
 /* This follower may have acknowledged the entry before its sample. */

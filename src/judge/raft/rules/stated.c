@@ -160,7 +160,7 @@ void stated_leader(struct step *s, uint64_t index)
         return;
     break_reason(b, &slot->variant->shown, "has index {} of term {} in its log", say_index(index),
                  say_term(slot->variant->term));
-    break_likely(b, settle);
+    break_likely(b, SIGHT_MESSAGES, settle);
     b->assumes_voters = !members_at(&n->book, n->last);
     const bool may_have_silent_voters = n->is_sampled && b->assumes_voters;
     b->harmless = h.is_empty || has_unknown_voters(s) || may_have_silent_voters;

@@ -236,7 +236,7 @@ static void check_fall(struct step *s, struct speaker *p)
                say_term(f->term));
     if (p->stated_thread != f->thread && !fact_is_probed(f)) /* Probes read the one field, in the order of its changes. */
         break_likely(
-            b,
+            b, SIGHT_TERMS,
             "two threads reported the term, and either mark may be right: report the term while the state is locked");
 }
 

@@ -159,7 +159,8 @@ static struct raft_break *restart_report(struct step *of, const struct database 
             b->at = d->point[i].at;
     }
     if (!is_certain)
-        break_likely(b, "individual applies were not seen; another write may be the one with the wrong index");
+        break_likely(b, SIGHT_APPLIES,
+                     "individual applies were not seen; another write may be the one with the wrong index");
     b->former_shape = former_shape_of(tear);
     return b;
 }
@@ -206,7 +207,7 @@ void torn_index_suspect(struct step *s, struct databases *all, const struct poin
     f->blamed_class = blamed->class;
     f->blamed_at = blamed->at;
     f->former_shape = blamed->class == RAFT_T23 ? blamed->shape : NULL;
-    f->is_blame_open = blamed->class == RAFT_T23 && (blamed->likely || blamed->other);
+    f->is_blame_open = blamed->class == RAFT_T23 && (blamed->doubts || blamed->other);
 }
 
 static bool has_mismatch(const struct step *s, const struct databases *all, size_t of)

@@ -6,7 +6,7 @@
 
 #include "drd/drd.h"
 #include "protocol/state.h"
-#include "raft/parts.h"
+#include "raft/rules/families.h"
 #include "util/text.h"
 
 /* NULL: no memory. */
@@ -169,8 +169,7 @@ static void voted_behind(struct step *s, const struct vote_asked *asked, uint64_
         return;
     if (torn || (asked && asked->letter.at.order < slot->witness.order))
         reason_asked(b, s, asked);
-    break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(n->last),
-                 say_term(slot->variant->term));
+    break_holds(b, n, slot);
     if (!torn && asked && asked->letter.at.order > slot->witness.order)
         reason_asked(b, s, asked);
     break_text(
@@ -184,7 +183,7 @@ static void voted_behind(struct step *s, const struct vote_asked *asked, uint64_
     else if (slot->witness.how == RAFT_HOW_LOADED && n->book.candidate.index != n->last)
         break_or(b, RAFT_T14, "it may have loaded fewer entries at its restart than its files hold");
     if (n->pending_count)
-        break_likely(b,
+        break_likely(b, SIGHT_LOG,
                      "{} may have replaced its last entries already for AppendEntries that it had not answered: its "
                      "log on disk, or instrumentation, would show it",
                      say_node(s->node->name));
@@ -256,7 +255,7 @@ static bool check_overstated(struct step *candidate, struct votes *votes, uint64
                say_term(its->term));
     break_reason(b, voted, "believes the request and votes for {}; its own log ends at index {} of term {}",
                  say_node(n->name), say_index(own->last), say_term(own->term));
-    break_likely(b, "the fields of the request were guessed from their names");
+    break_likely(b, DOUBT_GUESS, "the fields of the request were guessed from their names");
     if (r->log_term == its->term && r->index == its->last + 1)
         break_or(b, RAFT_T04, "the request may hold the length of the log, which the voter compared wrongly");
     return true;
@@ -289,8 +288,9 @@ static bool check_up_to_date(struct step *s, struct votes *votes, struct voter *
     struct raft_break *b = asked || is_shown_request(of.node, term, &its) ? NULL : break_open(s, RAFT_T04, RAFT_SPOILS_ELECTION, candidate);
     if (!b || b->at.order != s->model->facts)
         return true;
-    break_likely(b, "the candidate's request was not seen: its log was taken from what the candidate reported, "
-                    "because DRD cannot read its messages");
+    break_likely(b, SIGHT_MESSAGES,
+                 "the candidate's request was not seen: its log was taken from what the candidate reported, "
+                 "because DRD cannot read its messages");
     b->is_latent = is_by_role;
     if (request_suffices(of.node, term, &own))
         b->former_shape = "overstated";
@@ -414,7 +414,7 @@ static void check_unshown_vote(struct step *s, struct voter *v, uint64_t term)
     break_text(b, "second", "{} voted for {} in term {}, in which it also stood and won", say_subject(s->node->name),
                say_candidate(s, other->candidate), say_term(term));
     break_reason(b, &v->candidacy.at, "is a candidate of term {}", say_term(term));
-    break_likely(b, "its vote for itself was not seen, and follows from its role");
+    break_likely(b, SIGHT_VOTES, "its vote for itself was not seen, and follows from its role");
     b->harmless = b->is_latent = true; /* The other voters may have been a majority without it. */
 }
 
@@ -540,7 +540,7 @@ static void given_twice(struct step *s, struct votes *votes, const struct vote_b
     break_reason(b, &first->at, "gets the vote of {} for term {}", say_node(second->from), say_term(second->term));
     break_text(b, "second", "node {} voted for {} in term {}, in which it had voted for {}", say_node(second->from),
                say_node(s->node->name), say_term(second->term), say_node(s->model->node[other].name));
-    break_likely(b,
+    break_likely(b, DOUBT_NODE,
                  "node {} is not recorded: its recording would show whether it voted twice or lost its vote at a "
                  "restart",
                  say_node(second->from));
