@@ -366,6 +366,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     out->is_provisional = verdict_gap(&c->verdict, GAP_ANSWER_CUT_SHORT) || (c->verdict.hangs && c->verdict.hangs->is_incomplete);
     out->is_provisional |= c->probe_error.exit_code != 0;
     out->is_familiar = c->is_familiar;
+    out->is_possible = verdict_doubts(&c->verdict);
     out->has_others = c->verdict.others;
     record_tell(j);
     if (c->kind == CONCLUSION_POSSIBLE) {

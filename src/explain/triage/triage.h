@@ -95,6 +95,7 @@ struct triage_result {
     bool idle;                            /* it is, but only because nothing was committed that could be compared */
     bool is_provisional;                  /* a replay was cut short, so the cache does not keep it */
     bool is_overcharged;                  /* most of its simulated time was charged for work: SIMULATE_CHARGED_FACT */
+    bool is_possible;                     /* the violation, or else the broken rule, was not seen */
     bool is_deadlock;                     /* a deadlock names the failure */
     bool is_promise;                      /* a workload reported a broken promise; the kind is TRIAGE_CHECK */
     bool is_loss;                      /* That promise names a lost value. */

@@ -155,6 +155,13 @@ static const struct case_failure *renamed_find(const struct verify_case *c, cons
     return NULL;
 }
 
+/* The old build did harm, and this run has only a possible rule of that kind. cure_doubt makes that UNKNOWN. */
+static bool is_only_possible(const struct verify_case *c, const struct triage_result *result)
+{
+    const bool is_counted = situation_is_broken(&result->raft_seen.reach.situations, c->need.situation);
+    return result->kind == TRIAGE_RULE && result->is_possible && c->failure.kind != TRIAGE_RULE && is_counted;
+}
+
 struct case_failure rerun_failure(const struct verify_case *c, const struct triage_result *result)
 {
     const struct case_failure f = case_failure_make(result->kind, result->fingerprint, result->title);
@@ -164,7 +171,7 @@ struct case_failure rerun_failure(const struct verify_case *c, const struct tria
         return *renamed;
 
     const bool has_failed = run_outcome_of(f.kind) == RUN_FAILED && !case_is_beside(c, result);
-    const bool is_failure = has_failed || case_is_same(c, &f);
+    const bool is_failure = has_failed || (case_is_same(c, &f) && !is_only_possible(c, result));
     return is_failure ? f : (struct case_failure){.kind = TRIAGE_HEALTHY};
 }
 
