@@ -85,7 +85,9 @@ jq -e '.cause.class == "T01" and (.chain | any(.text | startswith("DRD stalls"))
 expect 0 "$drd" whatif two.drd --jobs 1 --drop "$(jq -r '.inside_faults[0].event' out)"
 grep -q '^UNCHANGED  1 of 1 failed' out || wrong "whatif does not repeat the faults"
 unset BUG
-expect 0 "$drd" verify two.drd --runs 2 --jobs 1 -- ./ballot.test -test.run '^TestCalls$'
+# The probe file reads no messages, so DRD cannot see that the node now refuses.
+expect 2 "$drd" verify two.drd --runs 2 --jobs 1 -- ./ballot.test -test.run '^TestCalls$'
+says 'now: failed 0 of 2 .*UNKNOWN .* DRD read no messages'
 grep -q '^FAULT  *stall for' out || wrong "verify does not repeat the faults"
 
 echo "inside $elected 1 0.1 cut 1" >plan

@@ -83,5 +83,5 @@ cc -o close close.c
 rules='[.cause.class // empty, .rule_breaks[].class]'
 answers './close pipe 10' "$rules == [\"T02\"]"
 answers './close file 5000' "$rules == [\"T02\"]"
-answers './close file 10' "$rules == []"
+answers './close file 10' "$rules == [] and any(.not_seen[]; contains(\"left out 1 step\"))"
 leave

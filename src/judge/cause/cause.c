@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "raft/conflict.h"
+#include "util/alloc.h"
 
 /* The terms that a violation speaks of: from the first in which one of its entries was made to the last that led it. */
 struct span {
@@ -158,6 +159,8 @@ void cause_drop_harmless(struct raft_model *m)
     for (size_t i = 0; i < m->breaks; i++) {
         if (is_needed(m, &m->rule_break[i]))
             m->rule_break[kept++] = m->rule_break[i];
+        else if (m->rule_break[i].doubts & DOUBT_ORDER)
+            *ARRAY_ADD(m->unfounded, m->unfoundeds) = m->rule_break[i];
     }
     m->breaks = kept;
 }

@@ -14,6 +14,7 @@
 #include "raft/attribution.h"
 #include "util/alloc.h"
 #include "util/installed.h"
+#include "verdict/grade_words.h"
 
 #define SHARED_TOLD 5 /* nodes of one process that are told by name */
 
@@ -92,6 +93,16 @@ static void gap_likeness(struct verdict *v)
                             "a violation is possible, but only names suggest that this program is a Raft. If it is "
                             "one, keep the guess as drd.probes, and %s",
                             is_watched ? "make a new run" : "delete its line `guessed`");
+}
+
+static void gap_unfounded(struct verdict *v)
+{
+    const struct raft_model *m = v->model;
+    char doubt[GRADE_WORDS];
+    if (m->unfoundeds)
+        verdict_gap_add(v, GAP_UNFOUNDED_RULES, "DRD left out %zu step%s that may break a rule of Raft, because %s",
+                        m->unfoundeds, m->unfoundeds == 1 ? "" : "s",
+                        grade_doubt(raft_break_doubts(m, m->unfounded), doubt));
 }
 
 /* A node whose committed entries are not known to the end: what it committed there was not compared. */
@@ -222,6 +233,7 @@ void verdict_init(struct verdict *v, const struct raft_model *m, const struct st
     gap_comparison(v);
     gap_late(v);
     gap_likeness(v);
+    gap_unfounded(v);
     for (size_t i = 0; i < m->clusters; i++) {
         gap_peers(v, i);
         for (size_t n = m->cluster[i].first_node; n < m->cluster[i].end_node; n++) {

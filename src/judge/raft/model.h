@@ -248,7 +248,7 @@ struct raft_model {
     struct raft_break *rule_break; /* in the order of their events */
     size_t breaks, breaks_capacity;
     struct situations situations;
-    struct raft_break *unfounded; /* what raft_unfounded_drop has removed, for the aliases of fingerprints */
+    struct raft_break *unfounded; /* not reported: their cluster is not confirmed, or their order is not known */
     size_t unfoundeds;
     void **rule_state;         /* of the families of rules */
     struct raft_incident *incident; /* in the order of their events */

@@ -55,7 +55,7 @@ struct watch_guess {
 
 struct watch_guess *watch_guess_create(bool is_given)
 {
-    const struct watch_guess g = {.is_given = is_given, .commands = {is_given}, .elections = json_array()};
+    const struct watch_guess g = {.is_given = is_given, .commands.is_given = is_given, .elections = json_array()};
     return xmemdup(&g, sizeof g);
 }
 

@@ -198,7 +198,9 @@ bool finish_run(struct lanes *l, bool (*alive)(const struct lanes *l, uint32_t p
         if (l->lane[i].phase != LANE_ACTIVE)
             continue;
         enum spool_state state = spool_state(l->spool, i);
-        bool goes_on = i && state == SPOOL_RUNNING && alive(l, i);
+        /* A process notices a killed recorder by itself, when it needs more room. */
+        const bool has_noticed = state == SPOOL_INCOMPLETE && spool_slot(l->spool, i)->reason == SPOOL_REASON_STOPPED;
+        bool goes_on = has_noticed || (i && state == SPOOL_RUNNING && alive(l, i));
         if (!lane_finish(l, i, goes_on ? reason : NULL, e))
             return false;
     }

@@ -432,7 +432,7 @@ bool lane_finish(struct lanes *l, uint32_t process, const char *reason, struct d
     const uint64_t draft = is_unfinished ? __atomic_load_n(&slot->draft, __ATOMIC_ACQUIRE) : 0;
     if (draft && !drain_draft(l, lane, draft, !killed, e))
         return false;
-    if (state == SPOOL_INCOMPLETE)
+    if (state == SPOOL_INCOMPLETE && !(reason && slot->reason == SPOOL_REASON_STOPPED))
         cut_off(lane, reason_text(slot, text, sizeof text));
     else if (reason)
         cut_off(lane, reason);

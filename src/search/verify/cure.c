@@ -24,6 +24,7 @@ void cure_count(struct check *k)
         if (!raft_reach_covers(run, need))
             continue;
         cure->runs++;
+        cure->has_messages |= (run->sight & SIGHT_MESSAGES) != 0;
         if (situation_is_broken(&run->situations, need->situation))
             continue;
         cure->met += situation_is_met(&run->situations, need->situation);

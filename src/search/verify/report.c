@@ -396,6 +396,7 @@ static void cured_print(const struct verify_result *r, FILE *out)
 static void unmet_print(const struct verify_result *r, FILE *out)
 {
     const struct verify_cure *cure = &r->cure;
+    const bool may_be_unseen = r->doubt == DOUBT_UNMET && !cure->has_messages;
     fputs("The test passes, but ", out);
     if (r->doubt == DOUBT_BROKEN)
         fprintf(out, "a node may still have broken the rule in %u run%s", cure->broken, cure->broken == 1 ? "" : "s");
@@ -413,6 +414,8 @@ static void unmet_print(const struct verify_result *r, FILE *out)
         fputs(" is unchanged.", out);
     }
     fputc('\n', out);
+    if (may_be_unseen)
+        fputs("           DRD read no messages, and a refusal may leave no trace in the state.\n", out);
     if (r->searched)
         fprintf(out, "           DRD also searched %u other runs for the situation.\n", r->searched);
 }
