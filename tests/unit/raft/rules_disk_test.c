@@ -245,6 +245,18 @@ static void snapshot_early(void **state)
     assert_int_equal(break_find(f, RAFT_T05)->healed.sequence, f->sequence[1]);
 }
 
+/* The snapshot stands for entries of its log that it has not synced. */
+static void snapshot_over_unsynced_entries(void **state)
+{
+    struct facts *f = *state;
+    entry(f, WRITTEN, 1, 1);
+    facts_snapshot_received(f, 0, 1, 2, 5, 1);
+    facts_answer(f, 1, 0, 2, true, 5);
+    const struct raft_break *b = break_find(f, RAFT_T05);
+    assert_non_null(b);
+    assert_string_equal(said(&b->reason[1].says), "gets a snapshot up to index 5 of term 1");
+}
+
 static void snapshot_in_time(void **state)
 {
     struct facts *f = *state;
@@ -960,7 +972,8 @@ int main(void)
         TEST(acknowledged_early), TEST(acknowledged_after_failure), TEST(acknowledged_in_time), TEST(vote_early),
         TEST(vote_covered_by_later_term), TEST(volatile_campaign_forgotten), TEST(volatile_vote_counted),
         TEST(volatile_vote_not_needed), TEST(entries_after_candidacy_given_up),
-        TEST(vote_sent_late), TEST(snapshot_early), TEST(snapshot_in_time), TEST(campaign_early),
+        TEST(vote_sent_late), TEST(snapshot_early), TEST(snapshot_over_unsynced_entries), TEST(snapshot_in_time),
+        TEST(campaign_early),
         TEST(campaign_in_volatile_term), TEST(speaks_in_volatile_term), TEST(term_written_lower), TEST(candidacy_given_up), TEST(vote_taken_back), TEST(term_written_over_for_a_moment), TEST(term_written_over_for_good), TEST(own_vote_forgotten), TEST(own_vote_remembered), TEST(leads_with_another_log), TEST(term_lost_with_the_power), TEST(vote_carried_over), TEST(vote_written_again),
         TEST(term_lost_that_was_read_back), TEST(loader_truncates), TEST(loader_finishes_a_snapshot), TEST(truncates_rightly), TEST(announces_less), TEST(announces_what_remains),
         TEST(files_not_read), TEST(tail_back), TEST(tail_back_after_two_starts),

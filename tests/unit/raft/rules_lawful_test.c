@@ -322,7 +322,8 @@ static void an_entry_that_was_being_written(void **state)
     assert_no(f, RAFT_T14);
 }
 
-static void an_entry_that_was_deleted(void **state)
+/* Killed before the deletion reached its disk. Nothing has taken the place of the entry, so its log is one that it had before. */
+static void an_entry_that_was_being_deleted(void **state)
 {
     struct facts *f = *state;
     facts_append(f, 1, true, 1, 1, "a");
@@ -335,7 +336,7 @@ static void an_entry_that_was_deleted(void **state)
     for (uint64_t i = 1; i <= 2; i++)
         facts_tell(f, 1, &(struct raft_fact){.kind = RAFT_FACT_APPEND, .loaded = true, .entry = {.index = i, .term = 1}});
     facts_received(f, 0, 1, 1, 2, 1, HEARTBEAT, 0);
-    assert_non_null(break_find(f, RAFT_T14));
+    assert_no(f, RAFT_T14);
 }
 
 /* --- a vote for itself in a term that it has read of --- */
@@ -394,7 +395,7 @@ int main(void)
         TEST(entries_sent_again_after_a_refusal_that_was_overtaken),
         TEST(an_acknowledgement_within_a_message),
         TEST(an_entry_that_was_being_written),
-        TEST(an_entry_that_was_deleted),
+        TEST(an_entry_that_was_being_deleted),
         TEST(a_candidate_that_has_read_and_not_looked),
         TEST(a_vote_that_was_carried_over),
     };

@@ -72,15 +72,24 @@ static const struct raft_incident *write_failed(const struct step *s)
     return NULL;
 }
 
+static void reason_of_snapshot(struct raft_break *b, const struct raft_letter *heard)
+{
+    if (heard->at.how != RAFT_HOW_NONE && heard->snapshot)
+        break_reason(b, &heard->at, "gets a snapshot up to index {} of term {}", say_index(heard->index),
+                     say_term(heard->log_term));
+}
+
 static void reasons_of_write(struct step *s, struct raft_break *b, uint64_t index)
 {
     const struct raft_incident *failed = write_failed(s);
     const struct raft_slot *slot = raft_node_slot(s->node, index);
     const struct raft_letter *heard = &s->node->book.heard;
-    if (heard->at.how != RAFT_HOW_NONE && heard->count == 1 && heard->index + 1 == index)
+    if (heard->snapshot)
+        reason_of_snapshot(b, heard);
+    else if (heard->at.how != RAFT_HOW_NONE && heard->count == 1 && heard->index + 1 == index)
         break_reason(b, &heard->at, "gets AppendEntries with index {} of term {}", say_index(index),
                      say_term(heard->term));
-    else if (heard->at.how != RAFT_HOW_NONE && heard->index + heard->count >= index)
+    else if (heard->at.how != RAFT_HOW_NONE && heard->count > 1 && heard->index + heard->count >= index)
         break_reason(b, &heard->at, "gets AppendEntries with the entries {} to {} of term {}",
                      say_index(heard->index + 1), say_index(heard->index + heard->count), say_term(heard->term));
     if (failed)
@@ -91,14 +100,11 @@ static void reasons_of_write(struct step *s, struct raft_break *b, uint64_t inde
 
 static void snapshot_not_durable(struct step *s, struct disk *d, const struct raft_message *m, uint64_t index)
 {
-    const struct raft_letter *heard = &s->node->book.heard;
     struct raft_break *b = break_add(s, RAFT_T05, RAFT_SPOILS_ACK, m->term, 1, "snapshot");
     d->compacted.index = 0;
     break_text(b, "snapshot", "{} acknowledged the snapshot up to index {} to {} before it was on stable storage",
                say_subject(s->node->name), say_index(index), say_node(step_peer(s, m->to)));
-    if (b && heard->at.how != RAFT_HOW_NONE && heard->snapshot)
-        break_reason(b, &heard->at, "gets a snapshot up to index {} of term {}", say_index(heard->index),
-                     say_term(heard->log_term));
+    reason_of_snapshot(b, &s->node->book.heard);
 }
 
 /* An observer that has not read the list of voters yet is no voter. */

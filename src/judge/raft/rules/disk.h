@@ -38,7 +38,6 @@ struct disk {
     struct ballot said;        /* `shown` when it started */
     struct ballot loaded;
     struct place last_before;  /* durable end of its log when it started; index 0: none known */
-    struct place known_before; /* end of its log, durable or not */
     struct place last_loaded;
     uint64_t snapshot_loaded;
     bool rewritten;            /* it wrote entries or truncated since */

@@ -78,23 +78,6 @@ static void check_loaded(struct step *s, struct disk *d)
     }
 }
 
-/* It remembers entries that it had deleted. What is only more than was known of may have been on its way to the disk when it
- * was killed. */
-static void check_resurrected(struct step *s, struct disk *d)
-{
-    const struct raft_slot *back = raft_node_slot(s->node, d->known_before.index + 1);
-    bool deleted = back && back->variant->replaced.how != RAFT_HOW_NONE &&
-                   back->variant->replaced.node == (uint16_t)(s->node - s->model->node);
-    if (!d->read_log || !d->known_before.index || d->last_loaded.index <= d->known_before.index || !deleted)
-        return;
-    struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, d->last_loaded.term, d->known_before.index + 1,
-                                     "resurrected");
-    break_text(b, "returned", "{}, after a restart, has entries up to index {} again; its log had ended at index {}",
-               say_subject(s->node->name), say_index(d->last_loaded.index), say_index(d->known_before.index));
-    break_reason(b, &d->known_before.at, "has a log that ends at index {}", say_index(d->known_before.index));
-    before_crash(b, d);
-}
-
 static bool returns_empty(const struct step *s, const struct disk *d)
 {
     return s->node->may_be_new && s->node->disk && !has_loaded_entries(d) && !d->loaded.term;
@@ -133,7 +116,6 @@ void restart_loaded(struct step *s, struct disk *d)
         return;
     }
     check_loaded(s, d);
-    check_resurrected(s, d);
     if (d->read_log && !has_loaded_entries(d)) { /* Its snapshot is gone too. */
         log_restart(s->node, 0);
         s->node->compacted = d->snapshot = 0;
@@ -424,26 +406,10 @@ void restart_vote(struct step *s, struct disk *d, uint64_t term, const char *can
 
 /* --- what is kept --- */
 
-/* Up to where its files may hold more than was seen: entries that it was writing when it died. 0: a leader may have begun to
- * write anything. */
-static uint64_t end_in_flight(const struct raft_node *n)
+/* The end of what is durable in the log. What was only read back may have been in the page cache alone. */
+static void note_durable_end(struct raft_node *n, struct disk *d)
 {
-    uint64_t end = node_leads(n) ? 0 : n->last;
-    for (size_t i = 0; i < n->pending_count && end; i++) {
-        const struct raft_pending *p = &n->pending[i];
-        if (p->previous + p->count > end)
-            end = p->previous + p->count;
-    }
-    return end;
-}
-
-/* Ends of the log: of what is durable, and of all. What was only read back may have been in the page cache alone. */
-static void ends_of_log(struct raft_node *n, struct disk *d)
-{
-    d->last_before = d->known_before = (struct place){0};
-    const struct raft_slot *last = raft_node_slot(n, n->last);
-    if (last && n->disk)
-        d->known_before = (struct place){end_in_flight(n), last->variant->term, last->witness};
+    d->last_before = (struct place){0};
     for (uint64_t i = n->last; n->disk && i > n->base; i--) {
         const struct raft_slot *slot = raft_node_slot(n, i);
         if (!slot || !slot->durable || slot->synced.how == RAFT_HOW_LOADED)
@@ -480,12 +446,11 @@ void restart_begins(struct step *s, struct disk *d)
     struct raft_node *n = s->node;
     struct disk old = *d;
     if (!old.restarted || old.read_log || old.rewritten) /* else it died before it had looked: they are what they were */
-        ends_of_log(n, &old);
+        note_durable_end(n, &old);
     *d = (struct disk){
         .terms = old.terms, .votes = old.votes, .ballots = old.ballots, .durable = old.durable, .written = old.written,
         .shown = old.shown, .said = old.shown, .given_up = old.given_up,
-        .restarted = true, .loading = true, .last_before = old.last_before, .known_before = old.known_before,
-        .snapshot = old.snapshot,
+        .restarted = true, .loading = true, .last_before = old.last_before, .snapshot = old.snapshot,
     };
     if (old.durable.at.how != RAFT_HOW_LOADED)
         d->before = old.durable;
