@@ -166,9 +166,9 @@ static void written(struct facts *f, unsigned node, uint64_t index, uint64_t ter
     facts_tell(f, node, &fact);
 }
 
-static void itself_before_it_is_durable(void **state)
+/* s0 has written index 2, and only s1 has it on stable storage. Returns the event at which s0 learns that. */
+static uint64_t has_one_stable_copy(struct facts *f)
 {
-    struct facts *f = *state;
     moves_elect(f, 0, 2, 1, 1, "1");
     written(f, 0, 2, 2, "a");
     facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_NODE, .peer = "0"});
@@ -180,9 +180,38 @@ static void itself_before_it_is_durable(void **state)
     facts_tell(f, 1, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = &m});
     facts_tell(f, 1, &(struct raft_fact){.kind = RAFT_FACT_APPEND, .durable = true, .entry = e});
     facts_answer(f, 1, 0, 2, true, 2);
-    uint64_t at = f->sequence[0];
+    return f->sequence[0];
+}
+
+static const char counted_itself[] = "s0, leader of term 2, counted its own copy of index 2 before it was on stable storage";
+
+static void itself_before_it_is_durable(void **state)
+{
+    struct facts *f = *state;
+    const uint64_t at = has_one_stable_copy(f);
     moves_heartbeat(f, 0, 1, 2, 2, 2, 2);
-    break_is_at(f, RAFT_T05, 0, at, "s0, leader of term 2, counted its own copy of index 2 before it was on stable storage");
+    break_is_at(f, RAFT_T05, 0, at, counted_itself);
+}
+
+static void itself_in_memory_and_then_in_a_message(void **state)
+{
+    struct facts *f = *state;
+    const uint64_t at = has_one_stable_copy(f);
+    facts_state(f, 0, RAFT_FACT_COMMIT, 2, 0);
+    moves_heartbeat(f, 0, 1, 2, 2, 2, 2);
+    break_is_at(f, RAFT_T05, 0, at, counted_itself);
+}
+
+/* etcd 3.4 raises its commit index at once, and acts on it after the sync. */
+static void itself_only_in_memory(void **state)
+{
+    struct facts *f = *state;
+    has_one_stable_copy(f);
+    facts_state(f, 0, RAFT_FACT_COMMIT, 2, 0);
+    const struct raft_entry entry = {.index = 2, .term = 2, .type = 'c', .digest = 7, .text = "a"};
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_APPEND, .durable = true, .again = true, .entry = entry});
+    moves_heartbeat(f, 0, 1, 2, 2, 2, 2);
+    breaks_none(f);
 }
 
 /* Without a configuration it is not known who may vote. */
@@ -632,7 +661,8 @@ int main(void)
         TEST(an_earlier_term_by_counting), TEST(what_the_cluster_was_made_with), TEST(committed_in_the_term_before), TEST(applied_before_the_entry_that_commits_it), TEST(healed_by_an_entry_of_its_own), TEST(an_earlier_term_below_its_own),
         TEST(an_earlier_term_that_was_committed),
         TEST(nobody_acknowledged), TEST_FOUR(two_of_four), TEST_FOUR(three_of_four), TEST(two_of_three),
-        TEST(itself_before_it_is_durable), cmocka_unit_test(nobody_knows_the_members), cmocka_unit_test(the_members_are_known_later),
+        TEST(itself_before_it_is_durable), TEST(itself_in_memory_and_then_in_a_message), TEST(itself_only_in_memory),
+        cmocka_unit_test(nobody_knows_the_members), cmocka_unit_test(the_members_are_known_later),
         cmocka_unit_test(the_first_members_are_known_later),
         TEST(an_acknowledgement_of_an_earlier_term), TEST(an_acknowledgement_of_less), TEST_FOUR(an_acknowledgement_of_less_of_four),
         TEST(an_earlier_term_beside_a_majority),

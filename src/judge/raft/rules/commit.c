@@ -222,33 +222,64 @@ bool commit_check_earlier_term(struct step *s, uint64_t index, bool majority)
     return true;
 }
 
-static void check_majority(struct step *s, struct commits *all, uint64_t index)
+/* A commit index in memory binds nobody until the node sends, writes or applies by it. */
+static bool is_only_in_memory(const struct raft_fact *f)
+{
+    return f->kind == RAFT_FACT_COMMIT && !f->written && !f->durable;
+}
+
+/* Reports T05, and returns true, if the majority needs the leader's own copy, which is not on stable storage. */
+static bool check_own_copy(struct step *s, struct committer *own, uint64_t index)
+{
+    const struct raft_slot *slot = raft_node_slot(s->node, index);
+    /* The only voter may write an entry together with its commit index. rules/alone.c checks its answers. */
+    const bool is_only_written = s->fact->kind == RAFT_FACT_COMMIT && s->fact->written && node_is_alone(s->node);
+    struct count others = {.node = s->node, .index = index, .term = s->node->leading};
+    bool known;
+    if (!s->node->disk || !slot || slot->durable || is_only_written || count_is_majority(s, &others, &known))
+        return false;
+    if (is_only_in_memory(s->fact)) {
+        own->unsynced_term = s->node->leading;
+        return false;
+    }
+    own->unsynced_term = 0;
+    struct raft_break *b = commit_broken(s, RAFT_T05, index);
+    break_text(b, "own-copy", "{}, leader of term {}, counted its own copy of index {} before it was on stable storage",
+               say_subject(s->node->name), say_term(s->node->leading), say_index(index));
+    return true;
+}
+
+static bool has_majority(struct step *s, uint64_t index)
 {
     struct count c = {.node = s->node, .index = index, .term = s->node->leading, .self = true};
-    const struct raft_slot *slot = raft_node_slot(s->node, index);
     bool known;
+    return count_is_majority(s, &c, &known);
+}
+
+static void check_majority(struct step *s, struct commits *all, uint64_t index)
+{
     if (!s->node->book.exchanges) { /* acknowledgements are not seen */
         stated_leader(s, index);
         return;
     }
-    if (count_is_majority(s, &c, &known)) {
-        /* The only voter may write an entry together with its commit index. rules/alone.c checks its answers. */
-        bool is_only_written = s->fact->kind == RAFT_FACT_COMMIT && s->fact->written && node_is_alone(s->node);
-        c.self = !s->node->disk || !slot || slot->durable || is_only_written;
-        if (count_is_majority(s, &c, &known)) {
-            const struct raft_slot *last = raft_node_slot(s->node, index);
-            heal_minority(s, index);
-            if (!commit_check_earlier_term(s, index, true) && last && last->variant->term == s->node->leading)
-                heal_earlier_term(s, index);
-            return;
-        }
-        struct raft_break *b = commit_broken(s, RAFT_T05, index);
-        break_text(b, "own-copy",
-                   "{}, leader of term {}, counted its own copy of index {} before it was on stable storage",
-                   say_subject(s->node->name), say_term(s->node->leading), say_index(index));
+    if (!has_majority(s, index)) {
+        minority_report(s, all, index);
         return;
     }
-    minority_report(s, all, index);
+    if (check_own_copy(s, each_of(s, &all->committer, sizeof(struct committer)), index))
+        return;
+    const struct raft_slot *last = raft_node_slot(s->node, index);
+    heal_minority(s, index);
+    if (!commit_check_earlier_term(s, index, true) && last && last->variant->term == s->node->leading)
+        heal_earlier_term(s, index);
+}
+
+/* The leader acts on a commit index that it had only in memory. */
+static void check_acted_on(struct step *s, struct commits *all, uint64_t index)
+{
+    struct committer *own = each_of(s, &all->committer, sizeof *own);
+    if (own->unsynced_term && own->unsynced_term == s->node->leading && has_majority(s, index))
+        check_own_copy(s, own, index);
 }
 
 /* --- the follower --- */
@@ -373,6 +404,8 @@ static void check_commit(struct step *s, struct commits *c)
     const struct raft_node *n = s->node;
     bool leader = node_leads(n) || states_that_it_leads(n) ||
                   (s->fact->kind == RAFT_FACT_SENT && n->leading && s->fact->message->term == n->leading);
+    if (leader && index && index <= c->known)
+        check_acted_on(s, c, index);
     if (index <= c->known || may_remember(s, c, index))
         return;
     if (leader && is_inherited(s, index))

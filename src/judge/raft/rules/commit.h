@@ -30,6 +30,7 @@ struct committer {
     uint64_t lower;               /* a leaderCommit below the commit index that the node had stated */
     struct raft_witness lower_at; /* the first AppendEntries with that leaderCommit */
     uint64_t could;               /* the commit index that the node may have known when it last led */
+    uint64_t unsynced_term;       /* in which it counted its own unsynced copy, so far only in memory; 0: none */
     uint64_t raised[2]; /* orders of the last two facts that raised its commit index as leader, latest first */
 };
 
