@@ -286,6 +286,7 @@ struct support {
     bool has_vote;
     bool has_entry;
     bool has_given_entries; /* It got older entries after a node had followed it. */
+    bool is_unasked;        /* A node followed it, or voted for it, before it stood. */
 };
 
 struct tally {
@@ -303,7 +304,10 @@ static struct support support_of(const struct raft_model *m, const struct electi
             continue;
         const bool has_voted = has_stood(candidate) && s->voted != NEVER && s->candidate == id;
         const bool is_follower = !has_stood(s) && s->led == NEVER;
-        found.has_follower |= is_follower && candidate->joined < s->joined && s->joined < candidate->led;
+        const bool has_followed = is_follower && candidate->joined < s->joined;
+        found.has_follower |= has_followed && s->joined < candidate->led;
+        found.is_unasked |= has_stood(candidate) && has_followed && s->joined < candidate->stood;
+        found.is_unasked |= has_voted && s->voted < candidate->stood;
         found.has_vote |= has_voted;
         found.has_early_vote |= has_voted && s->voted < candidate->led;
         found.has_entry |= s->has_entry && s->led == NEVER;
@@ -325,12 +329,12 @@ static void winner_count(struct raft_conduct *all, const struct raft_model *m, c
                          const struct stance *winner, struct tally *t)
 {
     const struct support s = support_of(m, e, winner);
-    const bool is_its_own = has_stood(winner) || winner == e->first;
+    const bool is_its_own = has_stood(winner) || (winner == e->first && winner->voted == NEVER);
     const bool is_alone = e->end == e->first + 1;
     cluster_of(all, winner->cluster)->has_takeover |= s.has_given_entries;
     t->has_replicated |= s.has_entry;
     const bool is_elected_earlier = winner->has_stood_earlier && !s.has_follower && !s.has_early_vote; /* as in Zab */
-    if (is_reserved(all, e, winner) || is_elected_earlier) {
+    if (is_reserved(all, e, winner) || is_elected_earlier || s.is_unasked) {
         t->appointments++;
     } else if (is_its_own && (s.has_follower || s.has_vote)) {
         t->campaigns++;

@@ -9,7 +9,7 @@
  *   The followers were seen to vote for it, or they hold the entries of its term. A campaign that got a vote counts
  *   even if it failed.
  *
- * A term that a leader begins, as in Zab, counts against Raft.
+ * As in Zab, a leader may begin a term, or a winner may have support before it stands. Both count against Raft.
  * A campaign proves nothing in a cluster whose new leader takes over the entries of earlier leaders, as in Paxos.
  *
  * No test asks that a rule of Raft holds, because a bug would then hide the Raft. One program runs all these clusters,

@@ -154,6 +154,16 @@ static void a_change_of_views_is_no_campaign(void **state)
     assert_false(is_confirmed(COMMITTED "cv2c cC2 bF2 bv2c cL2 ce1:1x"));
 }
 
+/* In Zab a leader is elected in the term of its predecessor. */
+static void support_before_the_candidacy_is_no_campaign(void **state)
+{
+    (void)state;
+    assert_false(is_confirmed("aF1 bF1 bv1a av1a aL1"));
+    assert_false(is_confirmed("aF1 bF1 av1a bv1a aL1"));
+    assert_false(is_confirmed("bF1 bv1a aF1 cF1 cv1a av1a aL1 bL1"));
+    assert_true(is_confirmed("aF1 av1a bF1 bv1a aL1")); /* Its term is seen before its vote. */
+}
+
 static void a_leader_that_asks_nobody_is_no_raft(void **state)
 {
     (void)state;
@@ -257,6 +267,7 @@ int main(void)
         cmocka_unit_test(a_reloaded_log_is_no_takeover),
         cmocka_unit_test(paxos_is_no_raft),
         cmocka_unit_test(a_change_of_views_is_no_campaign),
+        cmocka_unit_test(support_before_the_candidacy_is_no_campaign),
         cmocka_unit_test(a_leader_that_asks_nobody_is_no_raft),
         cmocka_unit_test(votes_tell_clusters_apart),
         cmocka_unit_test(entries_tell_clusters_apart),
