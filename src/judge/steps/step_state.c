@@ -5,11 +5,21 @@
 
 static enum raft_view_role role_of(const struct step_life *life, const struct raft_node *n, uint64_t term)
 {
+    if (term && life->polled == term)
+        return RAFT_VIEW_IS_CANDIDATE;
     if (!term || life->stepped_down == term)
         return RAFT_VIEW_IS_FOLLOWER;
     if (n->leading == term)
         return RAFT_VIEW_IS_LEADER;
     return life->stood == term && life->followed != term ? RAFT_VIEW_IS_CANDIDATE : RAFT_VIEW_IS_FOLLOWER;
+}
+
+/* Many Rafts have one role for an election and for a pre-vote, which keeps the term. */
+static bool can_still_win(const struct step_life *life, const struct raft_node *n, uint64_t term)
+{
+    const struct step_state *s = &life->state;
+    const bool voted_for_other = s->term == term && *s->vote && *n->id && !text_is(s->vote, n->id);
+    return n->leading != term && life->followed != term && !voted_for_other;
 }
 
 /* Some sources report only who leads, so a later vote for itself makes a reported follower a candidate. */
@@ -21,9 +31,11 @@ static void reported_role_see(struct step_life *life, const struct raft_node *n,
     if (f->kind != RAFT_FACT_ROLE)
         return;
 
-    const bool follows = f->role != RAFT_VIEW_IS_CANDIDATE && f->role != RAFT_VIEW_IS_LEADER;
-    life->stepped_down = follows && n->leading == f->term ? f->term : 0;
-    life->stood = f->role == RAFT_VIEW_IS_CANDIDATE ? f->term : 0;
+    const bool is_candidate = f->role == RAFT_VIEW_IS_CANDIDATE;
+    const bool can_win = !is_candidate || can_still_win(life, n, f->term);
+    life->stepped_down = f->role != RAFT_VIEW_IS_LEADER && n->leading == f->term ? f->term : 0;
+    life->stood = is_candidate && can_win ? f->term : 0;
+    life->polled = can_win ? 0 : f->term;
 }
 
 /* The candidate for whom the fact shows a vote in this term, or "". */
@@ -64,6 +76,7 @@ static unsigned election_update(struct step_life *life, const struct raft_node *
     if (role != s->role || term != s->term)
         changes |= STEP_CHANGE(RAFT_VIEW_FOLLOWER + role);
     s->role = role;
+    s->is_pre_candidate = term && life->polled == term;
     s->term = term;
     return changes;
 }

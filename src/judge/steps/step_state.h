@@ -9,6 +9,7 @@ struct step_life {
     struct step_state state;
     uint64_t stood;         /* the latest term in which it voted for itself */
     uint64_t followed;      /* the latest term in which it answered a leader */
+    uint64_t polled;        /* a term in which it reports to be a candidate, although it cannot win that term */
     uint64_t stepped_down;  /* a term that it was seen to lead no longer */
     uint64_t members;       /* a hash of its configuration */
     uint64_t members_order; /* of the fact that showed that configuration */

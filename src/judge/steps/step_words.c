@@ -204,7 +204,7 @@ static void election_add(char *out, const struct step_names *n, const struct raf
     if (HAS(step, LEADER))
         add(out, "; leads term %" PRIu64, s->term);
     else if (HAS(step, CANDIDATE))
-        add(out, "; is candidate in term %" PRIu64, s->term);
+        add(out, "; is %scandidate in term %" PRIu64, s->is_pre_candidate ? "pre-" : "", s->term);
     else if (HAS(step, FOLLOWER) && step->before.role != RAFT_VIEW_IS_FOLLOWER)
         add(out, "; steps down in term %" PRIu64, s->term);
     else if (HAS(step, FOLLOWER) && !HAS(step, VOTE))

@@ -33,10 +33,11 @@ struct step_message {
 };
 
 struct step_state {
-    bool is_known;        /* The node has shown something of Raft. */
-    bool is_stopped;      /* inside its process; raft_process says when a process ended */
-    bool is_non_voter;    /* in its own view */
-    bool is_log_inferred; /* The end of its log was not seen. */
+    bool is_known;         /* The node has shown something of Raft. */
+    bool is_stopped;       /* inside its process; raft_process says when a process ended */
+    bool is_non_voter;     /* in its own view */
+    bool is_log_inferred;  /* The end of its log was not seen. */
+    bool is_pre_candidate; /* Its role is that of a candidate, but it asks for pre-votes. */
     enum raft_view_role role;
     uint64_t term;
     char vote[RAFT_NODE_NAME]; /* in this term; "" if none was seen */

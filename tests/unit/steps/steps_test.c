@@ -276,6 +276,21 @@ static void a_lost_election_is_a_step_of_its_own(void **state)
     says(2, STEP_OTHER, "b@3.1", "steps down in term 2");
 }
 
+static void a_pre_vote_keeps_the_term(void **state)
+{
+    (void)state;
+    run.at.protocol = PROBED_PROTOCOL;
+    at(1, 1, 1), FACT(NODE, .peer = "a"), FACT(TERM, .term = 2), FACT(ROLE, .term = 2, .role = 2);
+    at(1, 2, 100), FACT(ROLE, .term = 2, .is_sampled = true);
+    at(1, 3, 300), FACT(ROLE, .term = 2, .role = 1, .is_sampled = true);
+    at(2, 1, 400), FACT(NODE, .peer = "b"), FACT(TERM, .term = 2), FACT(VOTE, .term = 2, .peer = "a");
+    at(2, 2, 500), FACT(ROLE, .term = 2, .role = 1, .is_sampled = true);
+    at(2, 3, 700), FACT(TERM, .term = 3), FACT(VOTE, .term = 3, .peer = "b"), FACT(ROLE, .term = 3, .role = 1);
+    says(3, STEP_TIMER, "a@3.1", "is pre-candidate in term 2");
+    says(5, STEP_TIMER, "b@2.1", "is pre-candidate in term 2");
+    says(6, STEP_TIMER, "b@3.1", "is candidate in term 3");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -294,6 +309,7 @@ int main(void)
         TEST(a_sample_after_a_message_is_not_the_saved_state),
         TEST(a_very_late_answer_is_kept),
         TEST(a_lost_election_is_a_step_of_its_own),
+        TEST(a_pre_vote_keeps_the_term),
         TEST(a_stale_leader_restarts_no_timer),
         TEST(unseen_heartbeats_leave_the_time_open),
     };
