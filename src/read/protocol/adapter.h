@@ -136,7 +136,7 @@ void listener_name(const struct way *way, char out[RAFT_NODE_NAME]);
 void entry_content(struct raft_entry *entry, char type, const void *content, size_t length);
 /* The same, but a binary command does not get its fields as its text. */
 void entry_content_undecoded(struct raft_entry *entry, char type, const void *content, size_t length);
-/* The printable start of some bytes, cut with "..."; hex if they are not text. */
+/* The printable start of some bytes, cut with "..."; hex if they are not text. Line ends and tabs are escaped. */
 void entry_text(char *out, size_t size, const void *content, size_t length);
 void entry_end(struct raft_entry *entry, const void *content, size_t length); /* after its text is set */
 

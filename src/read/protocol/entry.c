@@ -19,31 +19,63 @@ static bool is_printable(uint8_t byte)
     return byte >= 0x20 && byte < 0x7f;
 }
 
-void entry_text(char *out, size_t size, const void *content, size_t length)
+/* The letter that stands for a line end or a tab after a backslash, or 0. */
+static char escape_of(uint8_t byte)
+{
+    return byte == '\n' ? 'n' : byte == '\r' ? 'r' : byte == '\t' ? 't' : '\0';
+}
+
+/* Only the bytes that could be shown count. A text begins with a printable one, since protobuf often begins with 0x0a.
+ */
+static bool begins_as_text(const uint8_t *p, size_t length, size_t room)
+{
+    for (size_t i = 0; i < MIN(length, room); i++) {
+        if (!is_printable(p[i]) && !(i && escape_of(p[i])))
+            return false;
+    }
+    return true;
+}
+
+/* Returns the number of characters. */
+static size_t byte_show(uint8_t byte, bool is_text, char out[2])
 {
     static const char digits[] = "0123456789abcdef";
+    const char escape = escape_of(byte);
+    if (is_text && !escape) {
+        out[0] = (char)byte;
+        return 1;
+    }
+    out[0] = is_text ? '\\' : digits[byte >> 4];
+    out[1] = is_text ? escape : digits[byte & 15];
+    return 2;
+}
+
+void entry_text(char *out, size_t size, const void *content, size_t length)
+{
     if (size < TEXT_LEAST) {
         if (size)
             *out = '\0';
         return;
     }
     const uint8_t *p = content;
-    size_t text = 0, n = 0;
     while (length && !p[length - 1])
         length--; /* padding */
-    while (text < length && is_printable(p[text]))
-        text++;
-    bool hex = text < length && text < size - 1;
-    size_t fit = hex ? (size - 1) / 2 : size - 1;
-    bool cut = length > fit;
-    if (cut)
-        fit -= hex ? 2 : 3;
-    for (size_t i = 0; i < length && i < fit; i++) {
-        if (hex)
-            out[n++] = digits[p[i] >> 4];
-        out[n++] = hex ? digits[p[i] & 15] : (char)p[i];
+    const bool is_text = begins_as_text(p, length, size - 1);
+    const size_t room = is_text ? size - 1 : (size - 1) / 2 * 2, dots = is_text ? 3 : 4; /* Hex goes by pairs. */
+    size_t used = 0, dots_at = 0;
+    for (size_t i = 0; i < length; i++) {
+        char shown[2];
+        const size_t width = byte_show(p[i], is_text, shown);
+        if (used + width > room) {
+            memcpy(out + dots_at, "...", sizeof "...");
+            return;
+        }
+        memcpy(out + used, shown, width);
+        used += width;
+        if (used + dots <= room)
+            dots_at = used;
     }
-    memcpy(out + n, cut ? "..." : "", cut ? 4 : 1);
+    out[used] = '\0';
 }
 
 void entry_end(struct raft_entry *entry, const void *content, size_t length)

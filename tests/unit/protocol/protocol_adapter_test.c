@@ -512,6 +512,10 @@ static void entry_texts(void **state)
     assert_string_equal(out, "0102ff");
     entry_text(out, sizeof out, "\x01\x02\xff\x04\x05\x06\x07\x08\x09", 9);
     assert_string_equal(out, "0102ff0405...");
+    entry_text(out, sizeof out, "a\r\nb\t1", 6);
+    assert_string_equal(out, "a\\r\\nb\\t1");
+    entry_text(out, sizeof out, "\n\t", 2);
+    assert_string_equal(out, "0a09");
     entry_text(out, sizeof out, "", 0);
     assert_string_equal(out, "");
 }
