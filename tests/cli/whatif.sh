@@ -40,11 +40,11 @@ END
 expect 1 "$drd" whatif --drop "$cause" base.drd
 grep -q '^CHANGED    1 of 1 failed, 0 with the same fingerprint, 0 violated Raft' out || wrong "dropped where it arrives"
 
-expect 1 "$drd" whatif --delay "$ack=200ms" --seeds 2 -o . base.drd
+expect 1 "$drd" whatif --delay "$ack=200ms" --seeds 2 -o kept/late base.drd
 grep -q '^UNCHANGED  2 of 2 failed, 2 with the same fingerprint' out || wrong "late: unchanged"
 grep -q '^CHANGED    2 of 2 failed, 2 with the same fingerprint' out || wrong "late: changed"
 for run in same-1 same-2 changed-1 changed-2; do
-    expect 0 "$drd" replay "$run.drd"
+    expect 0 "$drd" replay "kept/late/$run.drd"
 done
 
 # the run without a change is the run, byte for byte; one whose change cannot be made is told of

@@ -16,6 +16,7 @@
 #include "simulate/question.h"
 #include "source/noting.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/json.h"
 #include "util/text.h"
 #include "views/node_names.h"
@@ -333,6 +334,7 @@ static bool keep_run(const char *path, const struct again_change *j, struct drd_
     if (!keep_in)
         return true;
     snprintf(name, sizeof name, "%s/%s-%" PRIu64 ".drd", keep_in, j->more ? "changed" : "same", j->fresh);
+    file_parents_make(name);
     if (!file_move(path, name, e))
         return false;
     source_digests_note(name);
