@@ -213,7 +213,7 @@ void proof_words(const struct proof *p, char *out, size_t size)
         snprintf(out, size, "%s, tried in this run: gone in %u of %u runs; without that change it occurs in %u of %u", t->text, t->changed.gone,
                  t->changed.runs, t->unchanged.same, t->unchanged.runs);
     else if (p->state == PROOF_HOLDS)
-        snprintf(out, size, "none: with each of %zu changes, one at a time, it still occurs (%u runs): the failure does not depend on these inputs",
+        snprintf(out, size, "none: with each of %zu changes, one at a time, it still occurs (%u runs); other values and combinations were not tried",
                  p->trials, runs_all(p));
     else if (!p->trials)
         snprintf(out, size, "none: the chain has no input that can be changed");

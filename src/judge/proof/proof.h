@@ -27,7 +27,7 @@ struct verdict;
 enum proof_state {
     PROOF_NONE,    /* nobody tried */
     PROOF_PROVED,
-    PROOF_HOLDS,   /* with every change that was made it is there in all runs: no single input decides it */
+    PROOF_HOLDS,   /* with every change that was made it is there in all runs */
     PROOF_OPEN,    /* neither */
     PROOF_STATES
 };
