@@ -36,6 +36,12 @@ static void position_read(struct generic_message *m)
     m->log_term = MAX(0, m->value[index + 1]);
 }
 
+/* An empty log has no last term, and programs name its end -1, 0 or 1. A higher index is the candidate's own claim. */
+static bool names_empty_log(const struct generic_message *m)
+{
+    return !m->log_term && m->index <= 1;
+}
+
 static void indexes_count(struct generic *g)
 {
     struct scale last = {0}, commit = {0};
@@ -54,7 +60,7 @@ static void indexes_count(struct generic *g)
     g->doubts |= is_from_zero ? DOUBT_FROM_ZERO : 0;
     EACH_MESSAGE (m, g) {
         if (m->type == RAFT_REQUEST_VOTE)
-            m->index = m->log_term ? scale_apply(&last, m->index, is_from_zero || last.least < 0) : 0;
+            m->index = names_empty_log(m) ? 0 : scale_apply(&last, m->index, is_from_zero || last.least < 0);
         else
             m->index = MAX(0, m->index + is_from_zero);
         if (m->is_set & BIT(COMMIT) || commit.least < 0)

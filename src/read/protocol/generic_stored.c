@@ -8,8 +8,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define VERSION "7." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
-#define FORMER_VERSION "6.3 "          /* Its records serve until then, and for ever in a run without bytes. */
+#define VERSION "8." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
 #define SCHEMA_FACT "generic_schema"
 
 bool generic_fact_store(struct store *s, const char *key, const char *value)
@@ -44,7 +43,8 @@ static struct reading reading_load(struct store *s)
     if (!derived_is_hidden(s))
         store_fact(s, GENERIC_FACT, state, sizeof state);
     struct reading r = {.is_current = text_starts(state, VERSION), .doubts = DOUBT_EMPTY};
-    r.is_usable = r.is_current || text_starts(state, FORMER_VERSION);
+    /* The records of former versions serve until the run is read again, and for ever in a run without bytes. */
+    r.is_usable = r.is_current || text_starts(state, "7.3 ") || text_starts(state, "6.3 ");
     if (r.is_usable) {
         r.doubts = (unsigned)strtoul(strchrnul(state, ' '), &rest, 10);
         r.opaques = strtoul(rest, NULL, 10);

@@ -137,6 +137,19 @@ static void indexes_may_begin_at_zero(void **state)
     assert_int_equal(g.message[5].index, 2);
 }
 
+static void a_request_without_a_last_term_keeps_its_index(void **state)
+{
+    (void)state;
+    TALK("12{'term':1,'lastLogIndex':1,'lastLogTerm':0}", "21" GRANT, "21{'term':2,'lastLogIndex':5,'lastLogTerm':0}");
+    assert_int_equal(g.message[0].index, 0);
+    assert_int_equal(g.message[2].index, 5);
+    TALK("12{'term':1,'lastLogIndex':-1,'lastLogTerm':-1}", "21" GRANT,
+         "21{'term':2,'lastLogIndex':4,'lastLogTerm':-1}");
+    assert_int_equal(g.message[0].index, 0);
+    assert_int_equal(g.message[2].index, 5);
+    assert_int_equal(g.message[2].log_term, 0);
+}
+
 static void doubtful_logs_are_not_checked(void **state)
 {
     (void)state;
@@ -214,6 +227,7 @@ int main(void)
         cmocka_unit_test(a_grant_needs_no_known_name),
         cmocka_unit_test(replies_skip_unanswered_requests),
         cmocka_unit_test(indexes_may_begin_at_zero),
+        cmocka_unit_test(a_request_without_a_last_term_keeps_its_index),
         cmocka_unit_test(doubtful_logs_are_not_checked),
         cmocka_unit_test(doubtful_nodes_are_not_judged),
         cmocka_unit_test(an_unread_message_is_left_out_alone),
