@@ -533,6 +533,7 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
             nodes_note(&n, "%s", n.applied->note);
         if (r->text && !strstr(r->name, OWN_PROBES_GUESS)) /* Only its author can correct a file. */
             strays_note(&n, &summary->warning);
+        restarts_mark(&n);
         summary->clusters = clusters_assign(n.life, n.lives);
         summary->nodes = nodes_count(&n);
         summary->facts = n.facts;

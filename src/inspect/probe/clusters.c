@@ -3,7 +3,7 @@
  * A life that goes on from the store of an earlier one is in that one's generation. Apart from that, each test and
  * subtest has its own, and a subtest may use the cluster of its parent. A test may also make several clusters with the
  * same ids, one after the other. A node that starts again without its state begins a new generation if the other nodes
- * do so too, or have ended. Otherwise it has lost its state. */
+ * do so too, or have ended. Otherwise, or if the simulator has restarted it, it has lost its state. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -216,6 +216,8 @@ static size_t generation_find(const struct lives *all, size_t i)
     const size_t previous = latest_life(all, generation, l->id, i);
     if (previous == all->count || !is_empty_after(l, all->life[previous]) || rejoins(all, l, all->life[previous]))
         return generation;
+    if (l->is_restarted && l->process != all->life[previous]->process)
+        return generation;
     if (life_is_elsewhere(l, all->life[previous]))
         return i;
     if (are_twins(all, l, all->life[previous]))
@@ -224,6 +226,19 @@ static size_t generation_find(const struct lives *all, size_t i)
         waits_for_old_leader(all, i))
         return generation;
     return begins_generation(all, i, generation) ? i : generation;
+}
+
+/* A process that the simulator restarts has no parent. Outside the simulator, a new container has none either. */
+void restarts_mark(const struct nodes *n)
+{
+    const struct probe_run *run = n->run;
+    const bool is_simulated = store_fact(run->store, "seed", NULL, 0);
+    for (size_t i = 0; is_simulated && i < n->lives; i++) {
+        const struct store_process *p = n->life[i]->process;
+        while (p && p->parent && p->parent < p->number)
+            p = store_process_find(run->process, run->processes, p->parent);
+        n->life[i]->is_restarted = p && !p->parent && p->incarnation > 1;
+    }
 }
 
 uint32_t clusters_assign(struct life **life, size_t count)

@@ -72,6 +72,7 @@ struct life {
     char (*peer)[RAFT_NODE_NAME]; /* named as members, or in messages */
     size_t peers;
     uint64_t made;           /* 1 + the moment at which its struct appeared. It may be `born` much later. */
+    bool is_restarted;       /* The simulator has restarted its process, or an ancestor of it. */
     bool has_leader_waiting; /* It replaces a node that was shut down, and whose leader was not. */
     uint32_t group;
 };
@@ -218,6 +219,8 @@ void made_up_finish(struct nodes *n); /* after the last hit */
  * term or vote, and no other node had heard of them. */
 void unseen_facts_drop(struct action *a, uint64_t term, bool has_vote);
 
+/* clusters.c: sets each life's `is_restarted`. Call before clusters_assign. */
+void restarts_mark(const struct nodes *n);
 /* clusters.c: sets each life's `group`, from 1. Returns how many there are. */
 uint32_t clusters_assign(struct life **life, size_t count);
 

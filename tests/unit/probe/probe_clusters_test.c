@@ -78,6 +78,26 @@ static void a_rolling_restart_makes_no_new_cluster(void **state)
     assert_int_equal(clusters_after_two_restarts(0, 0), 2);
 }
 
+/* Servers a and b end, and two new processes start with their ids and without their state. */
+static uint32_t clusters_after_new_processes(bool is_restarted)
+{
+    const struct store_process p[] = {
+        {.start = 1, .end = 10}, {.start = 2, .end = 30}, {.start = 20, .end = 50}, {.start = 40, .end = 50}};
+    struct life a = {&p[0], .id = "a", .term = 2, .first_term = 1, .born = 1, .last = 2};
+    struct life b = {&p[1], .id = "b", .term = 2, .first_term = 1, .born = 3, .last = 4};
+    struct life next_a = {&p[2], .id = "a", .term = 3, .first_term = 1, .born = 5, .last = 6};
+    struct life next_b = {&p[3], .id = "b", .term = 3, .first_term = 1, .born = 7, .last = 8};
+    next_a.is_restarted = next_b.is_restarted = is_restarted;
+    return clusters_assign((struct life *[]){&a, &b, &next_a, &next_b}, 4);
+}
+
+static void the_simulator_starts_no_new_cluster(void **state)
+{
+    (void)state;
+    assert_int_equal(clusters_after_new_processes(true), 1);
+    assert_int_equal(clusters_after_new_processes(false), 2);
+}
+
 static void an_unused_node_is_no_cluster(void **state)
 {
     struct life unused = {&first, .id = "a", .first_term = 1, .born = 1, .last = 2};
@@ -113,6 +133,7 @@ int main(void)
         cmocka_unit_test(an_idle_peer_keeps_the_cluster_together),
         cmocka_unit_test(a_silent_leader_keeps_its_follower),
         cmocka_unit_test(a_rolling_restart_makes_no_new_cluster),
+        cmocka_unit_test(the_simulator_starts_no_new_cluster),
         cmocka_unit_test(an_unused_node_is_no_cluster),
         cmocka_unit_test(an_unused_cluster_does_not_divide_the_next),
     };
