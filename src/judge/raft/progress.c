@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/generic_opaque.h"
 #include "util/alloc.h"
 #include "util/map.h"
 
@@ -110,6 +111,9 @@ static void see_leader_message(const struct sight *s, int leader)
     r->elections = (struct progress_elections){0};
     if (m->type == RAFT_APPEND_ENTRIES && m->entries && m->entry[m->entries - 1].term == r->term)
         reign_wants(s, r, m->entry[m->entries - 1].index);
+    /* An opaque message may announce the commit. Only the leader's own state would show that it still waits. */
+    if (leader >= 0 && fact_is_opaque(s->fact) && !s->node->own_log)
+        r->waiting_since = 0;
 }
 
 /* If no commit is visible, a member is measured against the leader's log. */

@@ -8,6 +8,7 @@
 #include "fingerprint/fingerprint.h"
 #include "lib/check.h"
 #include "lib/facts.h"
+#include "protocol/generic_opaque.h"
 #include "stall/stall_inquiry.h"
 #include "util/alloc.h"
 #include "verdict/conclusion.h"
@@ -1402,6 +1403,27 @@ static void isolated_candidate_by_marks(struct stage *s)
         stand_alone(s, 2, term);
 }
 
+/* All store index 2. DRD cannot read what the leader's later messages say about its log and its commit index. */
+static void commits_are_unread(struct stage *s)
+{
+    healthy_start(s);
+    write_entry(s, 06);
+    struct raft_message m = facts_message(RAFT_APPEND_ENTRIES, 0, 1, 1);
+    m.commit_only = true;
+    m.match = OPAQUE_ANY_INDEX;
+    for (; s->now < END; s->now += BEAT)
+        facts_tell(&s->facts, 0,
+                   &(struct raft_fact){.kind = RAFT_FACT_SENT, .protocol = GENERIC_PROTOCOL, .message = &m});
+}
+
+static void an_unread_message_may_announce_a_commit(void **state)
+{
+    struct finding f;
+    (void)state;
+    find(&f, commits_are_unread, STALL_NO_COMMIT);
+    assert_string_equal(f.text, "");
+}
+
 static void a_working_cluster_has_no_stall(void **state)
 {
     void (*const scenes[])(struct stage *) = {idle,
@@ -1623,6 +1645,7 @@ int main(void)
         cmocka_unit_test(a_member_with_another_cluster_id_is_found),
         cmocka_unit_test(servers_that_each_bootstrapped_are_found),
         cmocka_unit_test(one_new_term_without_messages_shows_no_outage),
+        cmocka_unit_test(an_unread_message_may_announce_a_commit),
         cmocka_unit_test(a_working_cluster_has_no_stall),
         cmocka_unit_test(a_step_down_may_be_part_of_a_shutdown),
         cmocka_unit_test(an_unseen_step_down_has_only_bounds),
