@@ -87,4 +87,10 @@ expect 0 "$drd" record -o early.drd -- ./members early
 expect 0 "$drd" record -o twins.drd -- ./actor twins
 says twins.drd "unknown null unknown null"
 [ "$(jq ".clusters | length" out)" = 2 ] || wrong "two groups with the same ids"
+
+# A guess without entries gives way to the messages, which show them.
+go build -ldflags='-s -w' -o hidden "$sources/hidden_log.go"
+expect 0 "$drd" simulate --seed 1 -o hidden.drd -- sh -c 'for i in 1 2 3; do DRD_NODE=n$i ./hidden $i & done; wait'
+expect 0 "$drd" explain --no-passing hidden.drd
+grep -q 'logs (inferred); 9 commits' out || wrong "the entries in the messages were not compared"
 leave

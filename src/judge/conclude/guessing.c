@@ -90,14 +90,15 @@ bool guessing_lacks_native_state(const struct probe_request *r)
     return sources_lack_state(r->store) && probe_guess_is_native(r);
 }
 
-bool guessing_lacks_native_log(struct store *s)
+bool guessing_lacks_entries(struct store *s)
 {
     char *text = store_fact_text(s, OWN_PROBES_FACT);
     struct probe_file *file = probe_file_parse(OWN_PROBES_GUESS, text, NULL);
-    const bool lacks_log = file && probe_file_samples_at_calls(file) && !block_find(&file->node, WORD_log);
+    const bool lacks_log = file && !block_find(&file->node, WORD_log);
+    const bool lacks_entries = lacks_log && !probe_file_has(file, WORD_delivers) && !probe_file_has(file, WORD_receive);
     probe_file_free(file);
     free(text);
-    return lacks_log;
+    return lacks_entries;
 }
 
 /* To be freed. */

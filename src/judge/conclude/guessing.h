@@ -25,8 +25,8 @@ void guessing_note(struct conclusion *c, struct store *s);
 /* Whether the run has only messages with named fields, and no node in Go or Rust. Those messages do not show which
  * struct is the node. */
 bool guessing_lacks_native_state(const struct probe_request *r);
-/* Whether the run's probe file is for C or C++, and reads no log. Messages then show more. */
-bool guessing_lacks_native_log(struct store *s);
+/* Whether the run's probe file reads no log, no applies and no messages. Messages on the wire then show more. */
+bool guessing_lacks_entries(struct store *s);
 /* The run's guess, if it was learned from other runs too; to be freed. Otherwise NULL. */
 char *guessing_shared_text(struct store *s);
 

@@ -371,7 +371,7 @@ static bool sources_extend(struct conclusion *c, struct store *s)
         return sources_derive(s, &c->hint) || sources_drop_unjoined_probes(s);
     const bool lacks_leader = c->model->has_wrong_roles || !checked_reach(&c->verdict).led;
     const bool is_idle_guess = verdict_is_guessed(&c->verdict) && !c->verdict.finding;
-    const bool is_poor = !c->model->nodes || (is_idle_guess && (lacks_leader || guessing_lacks_native_log(s)));
+    const bool is_poor = !c->model->nodes || (is_idle_guess && (lacks_leader || guessing_lacks_entries(s)));
     if (is_poor)
         c->hint.has_probed_state = c->hint.has_probed_messages = false;
     else if (c->model->shared.processes && !c->hint.has_lines) /* No join could match these nodes. */
