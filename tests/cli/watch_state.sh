@@ -177,6 +177,28 @@ lacks 'T[0-9][0-9]'
 "$drd" explain inside1.drd >out || true
 says 'T15.*n3, after a restart, is in term 1; it had been in term 2'
 
+# A restarted node stands, and stops before it has saved its new term. That is a loss only if it has asked for a vote.
+sed '/^node = /,$d' raft.py >again.py
+cat >>again.py <<'END'
+node = Server(3)
+node.term = 2
+node.set_vote(3)
+node.serve(1)
+if sys.argv[1] == "silent":
+    node.send = lambda *_: None
+if sys.argv[1] != "idle":
+    node.stand()
+END
+again() {
+    expect 0 "$drd" simulate --seed 1 --watch-state -o "$1.drd" -- \
+        sh -c "sh test.sh; for life in $1 idle; do DRD_NODE=n3 /usr/bin/python3 again.py \$life; done"
+    expect 1 "$drd" explain "$1.drd"
+}
+again loud
+says 'n3, after a restart, is in term 2; it had been in term 3'
+again silent
+lacks 'T15|term decreased'
+
 # Without the role, DRD cannot know that the cluster has no leader.
 sed 's/role/mood/g; s/^elect(2)$/for term in range(2, 30): elect(term)/; /^nodes.2./d' inside.py >moods.py
 sed -i 's/self.id, self.term,/self.commit_index, &/; s/= id, 0,/= 0, id, 0,/' moods.py

@@ -402,7 +402,9 @@ static bool may_be_sent(const struct state_nodes *all, const struct watched_chan
 {
     const uint64_t time = (uintptr_t)map_get(&all->send_times, change->at.process);
     const size_t own = (uintptr_t)map_get(&all->thread_sent, map_pair_key(change->at.process, change->at.thread));
-    return !time || change->record < own || time > change->at.time + WATCH_STEP_NS;
+    if (!time)
+        return map_get(&all->survey->shared, change->at.process) != NULL;
+    return change->record < own || time > change->at.time + WATCH_STEP_NS;
 }
 
 /* A hook reports a change before the node has saved it. A term that the node has only heard of binds nobody either. */
