@@ -118,6 +118,20 @@ static void a_follower_of_one_of_two_leaders(void **state)
     assert_null(break_find(f, RAFT_T11));
 }
 
+static void a_commit_under_one_of_two_leaders(void **state)
+{
+    struct facts *f = *state;
+    facts_append(f, 0, false, 2, 1, "a");
+    leads(f, 0, 2);
+    leads(f, 1, 2);
+    facts_append(f, 1, false, 2, 2, "b");
+    facts_state(f, 2, RAFT_FACT_TERM, 0, 2);
+    facts_append(f, 2, false, 2, 2, "b");
+    facts_state(f, 1, RAFT_FACT_COMMIT, 2, 0);
+    facts_state(f, 2, RAFT_FACT_COMMIT, 2, 0);
+    assert_null(break_find(f, RAFT_T08));
+}
+
 static void a_follower_that_appends_before_its_leader(void **state)
 {
     struct facts *f = *state;
@@ -317,6 +331,7 @@ int main(void)
         TEST(a_follower_that_commits_another_entry),
         TEST(a_follower_that_appends_another_entry),
         TEST(a_follower_of_one_of_two_leaders),
+        TEST(a_commit_under_one_of_two_leaders),
         TEST(a_follower_that_appends_before_its_leader),
         TEST(an_own_entry_that_another_rule_explains),
         TEST(a_follower_that_reports_the_leaders_entry_first),

@@ -376,7 +376,9 @@ void stated_follower(struct step *s, uint64_t index)
     struct raft_node *n = s->node;
     const struct raft_slot *slot = raft_node_slot(n, index);
     struct raft_model *m = s->model;
-    for (size_t i = s->cluster->first_node; slot && !s->fact->is_unordered && i < s->cluster->end_node; i++) {
+    if (!slot || s->fact->is_unordered || has_two_leaders(s, n->term))
+        return;
+    for (size_t i = s->cluster->first_node; i < s->cluster->end_node; i++) {
         struct raft_node *leader = &m->node[i];
         bool leads = leader != n && leader->cluster == n->cluster && leader->leading && leader->leading == n->term;
         const struct raft_slot *other = leads && leader->own_log ? raft_node_slot(leader, index) : NULL;
