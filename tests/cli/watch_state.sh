@@ -222,6 +222,30 @@ expect 0 "$drd" simulate --watch-state -o epochs.drd -- /usr/bin/python3 epochs.
 expect 2 "$drd" explain epochs.drd
 lacks 'No leader'
 
+# Nothing links these nodes, so each is a cluster of its own. A follower's cluster has not failed to elect a leader.
+cat >apart.py <<'END'
+import sys, time
+
+class Node:
+    def __init__(self, id):
+        self.id, self.term, self.voted_for, self.role, self.commit_index, self.log = id, 0, None, "follower", 0, []
+
+    def serve(self, term):
+        self.term, self.role = term, "leader" if self.id < 3 else "follower"
+        self.log = [{"term": term - 10 * self.id, "command": "x"}]
+        self.commit_index = 1
+
+node = Node(int(sys.argv[1]))
+for term in range(100, 104):
+    node.serve(term)
+    time.sleep(3)
+END
+expect 0 "$drd" simulate --watch-state -o apart.drd -- \
+    sh -c 'for i in 1 2 3 4 5 6; do DRD_NODE=n$i /usr/bin/python3 apart.py $i & done; wait'
+expect 2 "$drd" explain apart.drd
+has 'separate clusters'
+lacks 'No leader'
+
 # The deposed leader changes its term before its role. So the vote that node 3 still has from term 1 is none of term 2.
 sed '/^elect(2)$/,$d' inside.py >carried.py
 cat >>carried.py <<'END'

@@ -574,11 +574,14 @@ static bool is_deleted(const struct search *s)
     return deleted && (!running || (2 * deleted > c->members && !has_leader));
 }
 
-/* Only Raft's rules say when a leader's reign ends: in Zab, a leader raises its term and goes on. A cluster that never
- * had a leader could not show that it is a Raft. */
-static bool has_unknown_reigns(const struct search *s)
+/* Only Raft's rules say when a leader's reign ends: in Zab, a leader raises its term and goes on. A program that never
+ * had a leader could not show that it is a Raft. A node's leader may be in what DRD takes for another cluster. */
+static bool has_unknown_reigns(const struct search *s, const struct raft_progress *all)
 {
-    return s->model->cluster[s->cluster].basis.likeness == LIKENESS_UNCONFIRMED && s->progress->reigns;
+    bool has_led = false;
+    for (size_t i = 0; i < all->clusters; i++)
+        has_led |= all->cluster[i].reigns && s->model->cluster[i].basis.likeness == LIKENESS_UNCONFIRMED;
+    return has_led && s->model->cluster[s->cluster].basis.likeness == LIKENESS_UNCONFIRMED;
 }
 
 void stall_periods_find(struct stall_periods *out, const struct raft_progress *progress, const struct raft_model *model,
@@ -589,7 +592,7 @@ void stall_periods_find(struct stall_periods *out, const struct raft_progress *p
         struct search s = {.model = model, .progress = &progress->cluster[i], .cluster = i, .failure = end, .out = out};
         if (!s.progress->members || (*model->cluster[i].doubt && !has_copied_id(model, i)) || is_deleted(&s))
             continue;
-        if (has_unknown_reigns(&s))
+        if (has_unknown_reigns(&s, progress))
             continue;
         s.end = stall_cluster_end(progress, model, i, end);
         find_in_cluster(&s);
