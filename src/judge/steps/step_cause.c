@@ -104,6 +104,8 @@ static bool may_cause_election_change(const struct raft_step *step, unsigned cha
     const bool has_raised_term = step->before.term < now->term && step->after.term == now->term;
     if (HAS(changes, LEADER))
         return in->type == RAFT_REQUEST_VOTE_RESULT || (HAS(step->changes, CANDIDATE) && !step->sents);
+    if (HAS(changes, VOTE) && HAS(step->changes, VOTE)) /* A step shows only one vote. */
+        return false;
     if (has_raised_term || (starts_election(in) && !step->changes))
         return true;
     if (step->kind != STEP_MESSAGE || in->term != now->term || (in->pre_vote && in->type == RAFT_REQUEST_VOTE))

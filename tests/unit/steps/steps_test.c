@@ -113,6 +113,15 @@ static void an_ignored_request_gets_no_answer(void **state)
     says(1, STEP_MESSAGE, "b@9", "gets RequestVote for term 8 from a; votes for a in term 8; grants it");
 }
 
+static void a_second_vote_begins_a_step(void **state)
+{
+    (void)state;
+    at(2, 5, 0), FACT(TERM, .term = 7), FACT(VOTE, .term = 7, .peer = "a");
+    at(2, 9, 5), FACT(VOTE, .term = 7, .peer = "c");
+    says(0, STEP_OTHER, "b@5", "votes for a in term 7");
+    says(1, STEP_OTHER, "b@9", "votes for c in term 7");
+}
+
 static void a_timer_is_not_the_last_message(void **state)
 {
     (void)state;
@@ -289,6 +298,7 @@ int main(void)
         TEST(first_members_that_differ_are_news),
         TEST(a_probe_may_not_count_entries),
         TEST(a_late_pre_vote_starts_no_election),
+        TEST(a_second_vote_begins_a_step),
         TEST(a_restart_may_lose_the_term),
         TEST(a_slow_restart_shows_the_saved_state),
         TEST(a_sample_after_a_message_is_not_the_saved_state),
