@@ -236,6 +236,27 @@ static int by_rank(const void *one, const void *other)
     return a->rank != b->rank ? (a->rank > b->rank) - (a->rank < b->rank) : strcmp(a->name, b->name);
 }
 
+static void candidates_sort(struct candidates *all)
+{
+    if (all->count)
+        qsort(all->item, all->count, sizeof *all->item, by_rank);
+}
+
+/* An object with the saved state may look like a node until the node is built. Its candidates come last. */
+static void strangers_demote(struct watch_guess *g, enum field field)
+{
+    struct candidates *all = &g->field[field];
+    assert(!all->chosen);
+    for (size_t c = 0; c < all->count; c++) {
+        bool is_of_node = false;
+        for (size_t i = 0; i < g->objects && !is_of_node; i++)
+            is_of_node = g->object[i]->is_node && value_of(g->object[i]->latest, field, &all->item[c]);
+        if (!is_of_node)
+            all->item[c].rank = SIZE_MAX;
+    }
+    candidates_sort(all);
+}
+
 /* If nothing happened to any candidate, the best name counts. */
 static void number_choose(struct candidates *all)
 {
@@ -407,14 +428,15 @@ bool watch_guess_finish(struct watch_guess *g)
 {
     assert(!g->is_finished);
     g->is_finished = true;
-    for (struct candidates *all = g->field; all < g->field + FIELDS; all++) {
-        if (all->count)
-            qsort(all->item, all->count, sizeof *all->item, by_rank);
-    }
+    candidates_sort(&g->field[TERM]);
     number_choose(&g->field[TERM]);
+    const bool has_node = nodes_find(g);
+    for (enum field field = 0; field < FIELDS; field++) {
+        if (field != TERM)
+            strangers_demote(g, field);
+    }
     number_choose(&g->field[COMMIT]);
     role_choose(&g->field[ROLE]);
-    const bool has_node = nodes_find(g);
     if (g->is_given) {
         for (enum field field = 0; field < FIELDS; field++)
             g->field[field].chosen = g->field[field].item;

@@ -133,6 +133,10 @@ static void ids_and_votes(void **state)
     guess_check(
         LINES("1.0 0 'id':{'id':1},'term':{'term':1},'vote':{'votes':9}", "2.0 0 'id':{'id':2},'term':{'term':1}"),
         LINES("id         id", "WRITE THIS LINE: vote"), LINES("votes"));
+    /* A configuration holds the saved state, and looks like a node until the real node is built. */
+    guess_check(LINES("1.0 0 'id':{'id':1},'term':{'saved.term':1},'vote':{'saved.vote':1}",
+                      "1.0 1 'node':2,'term':{'term':1},'vote':{'vote':1}", "1.0 2 'term':{'term':2}"),
+                LINES("term       term", "vote       vote"), LINES("saved"));
 }
 
 #define VOTER(id) #id ".0 0 'id':{'id':" #id "},'term':{'t':0},'vote':{'v':0},'role':{'r':'follower'}"
