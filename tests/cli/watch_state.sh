@@ -177,6 +177,28 @@ lacks 'T[0-9][0-9]'
 "$drd" explain inside1.drd >out || true
 says 'T15.*n3, after a restart, is in term 1; it had been in term 2'
 
+# A restarted node stands, and stops before it has saved its new term. That is a loss only if it has asked for a vote.
+sed '/^node = /,$d' raft.py >again.py
+cat >>again.py <<'END'
+node = Server(3)
+node.term = 2
+node.set_vote(3)
+node.serve(1)
+if sys.argv[1] == "silent":
+    node.send = lambda *_: None
+if sys.argv[1] != "idle":
+    node.stand()
+END
+again() {
+    expect 0 "$drd" simulate --seed 1 --watch-state -o "$1.drd" -- \
+        sh -c "sh test.sh; for life in $1 idle; do DRD_NODE=n3 /usr/bin/python3 again.py \$life; done"
+    expect 1 "$drd" explain "$1.drd"
+}
+again loud
+says 'n3, after a restart, is in term 2; it had been in term 3'
+again silent
+lacks 'T15|term decreased'
+
 # Without the role, DRD cannot know that the cluster has no leader.
 sed 's/role/mood/g; s/^elect(2)$/for term in range(2, 30): elect(term)/; /^nodes.2./d' inside.py >moods.py
 sed -i 's/self.id, self.term,/self.commit_index, &/; s/= id, 0,/= 0, id, 0,/' moods.py
@@ -198,6 +220,30 @@ END
 sed -i 's/self.id, self.term,/self.commit_index, &/; s/= id, 0,/= 0, id, 0,/; s/node.vote(term, 1)/node.vote(term, node.id)/' epochs.py
 expect 0 "$drd" simulate --watch-state -o epochs.drd -- /usr/bin/python3 epochs.py
 expect 2 "$drd" explain epochs.drd
+lacks 'No leader'
+
+# Nothing links these nodes, so each is a cluster of its own. A follower's cluster has not failed to elect a leader.
+cat >apart.py <<'END'
+import sys, time
+
+class Node:
+    def __init__(self, id):
+        self.id, self.term, self.voted_for, self.role, self.commit_index, self.log = id, 0, None, "follower", 0, []
+
+    def serve(self, term):
+        self.term, self.role = term, "leader" if self.id < 3 else "follower"
+        self.log = [{"term": term - 10 * self.id, "command": "x"}]
+        self.commit_index = 1
+
+node = Node(int(sys.argv[1]))
+for term in range(100, 104):
+    node.serve(term)
+    time.sleep(3)
+END
+expect 0 "$drd" simulate --watch-state -o apart.drd -- \
+    sh -c 'for i in 1 2 3 4 5 6; do DRD_NODE=n$i /usr/bin/python3 apart.py $i & done; wait'
+expect 2 "$drd" explain apart.drd
+has 'separate clusters'
 lacks 'No leader'
 
 # The deposed leader changes its term before its role. So the vote that node 3 still has from term 1 is none of term 2.
