@@ -396,14 +396,14 @@ static void unsent_withdraw(struct state_nodes *all, const struct printed_life *
     }
 }
 
-/* Another thread may send an older message while the writer still saves its change. Nodes that share a process may
- * need no send at all. */
+/* Another thread may send an older message while the writer still saves its change. Nodes that share a process or
+ * files may need no send at all. */
 static bool may_be_sent(const struct state_nodes *all, const struct watched_change *change)
 {
     const uint64_t time = (uintptr_t)map_get(&all->send_times, change->at.process);
     const size_t own = (uintptr_t)map_get(&all->thread_sent, map_pair_key(change->at.process, change->at.thread));
     if (!time)
-        return map_get(&all->survey->shared, change->at.process) != NULL;
+        return !all->send_times.count || map_get(&all->survey->shared, change->at.process);
     return change->record < own || time > change->at.time + WATCH_STEP_NS;
 }
 
