@@ -157,10 +157,13 @@ void cause_drop_harmless(struct raft_model *m)
 {
     size_t kept = 0;
     for (size_t i = 0; i < m->breaks; i++) {
-        if (is_needed(m, &m->rule_break[i]))
-            m->rule_break[kept++] = m->rule_break[i];
-        else if (m->rule_break[i].doubts & DOUBT_ORDER)
-            *ARRAY_ADD(m->unfounded, m->unfoundeds) = m->rule_break[i];
+        const struct raft_break *b = &m->rule_break[i];
+        if (is_needed(m, b))
+            m->rule_break[kept++] = *b;
+        else if (b->doubts & DOUBT_ORDER)
+            *ARRAY_ADD(m->unfounded, m->unfoundeds) = *b;
+        else
+            m->situations.harmless[b->situation.kind] |= b->situation.states;
     }
     m->breaks = kept;
 }

@@ -54,9 +54,17 @@ bool situation_is_broken(const struct situations *all, struct situation wanted)
     return wanted.kind && all->broken & UINT64_C(1) << wanted.kind;
 }
 
+bool situation_is_harmless(const struct situations *all, struct situation wanted)
+{
+    assert(wanted.kind < SITUATION_KINDS);
+    return all->harmless[wanted.kind] & wanted.states;
+}
+
 void situations_add(struct situations *all, const struct situations *more)
 {
-    for (size_t i = 0; i < SITUATION_KINDS; i++)
+    for (size_t i = 0; i < SITUATION_KINDS; i++) {
         all->decided[i] |= more->decided[i];
+        all->harmless[i] |= more->harmless[i];
+    }
     all->broken |= more->broken;
 }

@@ -27,8 +27,9 @@ struct situation {
 
 /* What came up in a run. */
 struct situations {
-    uint16_t decided[SITUATIONS_MOST]; /* the states, by kind */
-    uint64_t broken;                   /* a bit for each kind in which a node broke the rule, or may have */
+    uint16_t decided[SITUATIONS_MOST];  /* the states, by kind */
+    uint16_t harmless[SITUATIONS_MOST]; /* the states in which a node may have decided wrongly, without harm */
+    uint64_t broken;                    /* a bit for each kind in which a node broke the rule, or may have */
 };
 
 struct situation_row {
@@ -42,6 +43,8 @@ enum situation_kind situation_of_id(const char *id);
 /* Whether a node decided the situation in one of the wanted states, rightly or not. */
 bool situation_is_met(const struct situations *all, struct situation wanted);
 bool situation_is_broken(const struct situations *all, struct situation wanted);
+/* Whether a node may have decided wrongly in one of the wanted states, and DRD reports no rule because no harm came. */
+bool situation_is_harmless(const struct situations *all, struct situation wanted);
 void situations_add(struct situations *all, const struct situations *more);
 
 #endif

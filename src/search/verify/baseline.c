@@ -237,7 +237,8 @@ static enum old_outcome outcome_of(const struct baseline *b, const struct case_f
 {
     const struct situations *all = &result->raft_seen.reach.situations;
     const struct situation wanted = b->build.subject.need.situation;
-    if (situation_is_met(all, wanted) && !situation_is_broken(all, wanted) && !case_is_same(&b->build.subject, f))
+    const bool is_wrong = situation_is_broken(all, wanted) || situation_is_harmless(all, wanted);
+    if (situation_is_met(all, wanted) && !is_wrong && !case_is_same(&b->build.subject, f))
         return OLD_RIGHT;
     if (!*f->fingerprint)
         return OLD_PASSED;

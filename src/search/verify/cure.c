@@ -25,7 +25,8 @@ void cure_count(struct check *k)
             continue;
         cure->runs++;
         cure->has_messages |= (run->sight & SIGHT_MESSAGES) != 0;
-        if (situation_is_broken(&run->situations, need->situation))
+        if (situation_is_broken(&run->situations, need->situation) ||
+            situation_is_harmless(&run->situations, need->situation))
             continue;
         cure->met += situation_is_met(&run->situations, need->situation);
         cure->near += situation_is_met(&run->situations, in_any_state);
@@ -35,7 +36,11 @@ void cure_count(struct check *k)
 void cure_see(struct check *k, const struct triage_result *run)
 {
     const struct situation wanted = k->subject.need.situation;
-    k->result->cure.broken += situation_is_broken(&run->raft_seen.reach.situations, wanted);
+    const struct situations *all = &run->raft_seen.reach.situations;
+    if (situation_is_broken(all, wanted))
+        k->result->cure.broken++;
+    else if (situation_is_harmless(all, wanted))
+        k->result->cure.harmless++;
     if (!wanted.kind || run->has_lost_source || run_outcome_of(run->kind) == RUN_UNCHECKED)
         return;
     *ARRAY_ADD(k->reach, k->reaches) = run->raft_seen.reach;
@@ -52,6 +57,8 @@ enum verify_doubt cure_doubt(const struct check *k)
         return DOUBT_NONE;
     if (cure->broken) /* If the test passes nevertheless, the rule was not the cause of its failure. */
         return case_failure_is_of_raft(&old->failure) ? DOUBT_BROKEN : DOUBT_NONE;
+    if (cure->harmless)
+        return DOUBT_BROKEN;
     const bool accepts_less = k->options->runs || !old->failed;
     return cure->met && (accepts_less || rates_p_value(decisions) <= CURE_LEVEL) ? DOUBT_NONE : DOUBT_UNMET;
 }

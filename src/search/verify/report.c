@@ -397,9 +397,10 @@ static void unmet_print(const struct verify_result *r, FILE *out)
 {
     const struct verify_cure *cure = &r->cure;
     const bool may_be_unseen = r->doubt == DOUBT_UNMET && !cure->has_messages;
+    const unsigned broken = cure->broken + cure->harmless;
     fputs("The test passes, but ", out);
     if (r->doubt == DOUBT_BROKEN)
-        fprintf(out, "a node may still have broken the rule in %u run%s", cure->broken, cure->broken == 1 ? "" : "s");
+        fprintf(out, "a node may still have broken the rule in %u run%s", broken, broken == 1 ? "" : "s");
     else if (cure->met)
         fprintf(out, "the situation came up in only %u of %u runs", cure->met, cure->runs);
     else if (cure->near)

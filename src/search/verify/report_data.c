@@ -84,7 +84,7 @@ static void json_situation(struct json_writer *j, const struct verify_result *r)
     jw_put_string(j, "id", situation_rows[r->subject.need.situation.kind].id);
     jw_put_uint(j, "runs", r->cure.runs);
     jw_put_uint(j, "met", r->cure.met);
-    jw_put_uint(j, "broken", r->cure.broken);
+    jw_put_uint(j, "broken", r->cure.broken + r->cure.harmless);
     jw_put_text(j, "unchanged", r->cure.unchanged);
     jw_end(j);
 }

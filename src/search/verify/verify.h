@@ -89,6 +89,7 @@ struct verify_cure {
     unsigned met;                   /* It came up in a state in which the old build failed, and was decided rightly. */
     unsigned near;                  /* the same in any state */
     unsigned broken;                /* A node broke the rule in it, or may have. */
+    unsigned harmless;              /* the same in a state of the failure, but without harm */
     bool has_messages;              /* DRD read the messages of some run. */
     char unchanged[SCHEDULE_PLACE]; /* the line of the wrong decision, if it is known to be unchanged; else "" */
 };
