@@ -1,6 +1,7 @@
 /* The situations of rules: when they come up, when they do not, and in which state a break happened. */
 #include <string.h>
 
+#include "cause/cause.h"
 #include "drd/drd.h"
 #include "lib/breaks.h"
 
@@ -12,6 +13,12 @@ static int setup(void **state)
 static unsigned decided(const struct facts *f, enum situation_kind kind)
 {
     return f->model->situations.decided[kind];
+}
+
+static void decided_rightly(const struct facts *f, enum situation_kind kind)
+{
+    assert_int_not_equal(decided(f, kind), 0);
+    breaks_none(f);
 }
 
 static void pass(struct facts *f, const struct raft_message *m, unsigned from, unsigned to)
@@ -149,6 +156,214 @@ static void test_state_shows_a_rival_when_it_yields(void **state)
     assert_int_not_equal(decided(f, SITUATION_RIVAL), 0);
 }
 
+static void test_a_refusal_is_a_ballot_only_for_a_candidate(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    answer(f, 2, 0, 2, false); /* s0 leads already. */
+    assert_int_equal(decided(f, SITUATION_BALLOT), 0);
+    ask(f, 2, 1, 3, 1, 1);
+    answer(f, 1, 2, 3, false);
+    ask(f, 2, 1, 4, 1, 1);
+    decided_rightly(f, SITUATION_BALLOT);
+}
+
+static void test_a_refusal_does_not_count_if_the_candidate_wins(void **state)
+{
+    struct facts *f = *state;
+    ask(f, 0, 1, 2, 1, 1);
+    answer(f, 1, 0, 2, false);
+    answer(f, 2, 0, 2, true);
+    facts_role(f, 0, 2, DRD_LEADER);
+    ask(f, 0, 1, 3, 1, 1);
+    assert_int_equal(decided(f, SITUATION_BALLOT), 0);
+}
+
+static void test_unchecked_messages_tell_a_late_vote_from_a_timeout(void **state)
+{
+    struct facts *f = *state;
+    f->model->cluster[0].stated_dialect.unchecked_messages = true;
+    stand(f, 0, 2);
+    ask(f, 0, 1, 2, 1, 1);
+    stand(f, 0, 3);
+    assert_int_equal(decided(f, SITUATION_BALLOT), 0);
+    answer(f, 2, 0, 3, false);
+    stand(f, 0, 4);
+    const unsigned refusal = decided(f, SITUATION_BALLOT);
+    assert_int_not_equal(refusal, 0);
+    answer(f, 1, 0, 2, true);
+    stand(f, 0, 5);
+    assert_int_not_equal(decided(f, SITUATION_BALLOT), refusal);
+}
+
+static void test_state_shows_a_lost_ballot_when_the_candidate_yields(void **state)
+{
+    struct facts *f = *state;
+    stand(f, 0, 2);
+    stand(f, 2, 2);
+    vote_state(f, 1, 2, "0");
+    facts_role(f, 0, 2, DRD_LEADER);
+    assert_int_equal(decided(f, SITUATION_BALLOT), 0);
+    facts_role(f, 2, 2, DRD_FOLLOWER);
+    decided_rightly(f, SITUATION_BALLOT);
+}
+
+static void test_a_leader_without_votes_needs_a_ballot(void **state)
+{
+    struct facts *f = *state;
+    for (unsigned node = 1; node < 3; node++) {
+        stand(f, node, 2);
+        vote_state(f, node, 2, node == 1 ? "1" : "2");
+    }
+    stand(f, 0, 2);
+    vote_state(f, 0, 2, "0");
+    facts_role(f, 0, 2, DRD_LEADER);
+    raft_model_finish(f->model);
+    assert_non_null(break_find(f, RAFT_T02));
+    assert_int_equal(break_find(f, RAFT_T02)->situation.kind, SITUATION_BALLOT);
+}
+
+static void test_a_campaign_counts_when_a_voter_with_a_better_log_hears_it(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    const unsigned up_to_date = decided(f, SITUATION_CAMPAIGN);
+    assert_int_not_equal(up_to_date, 0);
+    struct raft_message lost = facts_message(RAFT_REQUEST_VOTE, 2, 1, 2);
+    lost.prev_index = lost.prev_term = 1;
+    facts_tell(f, 2, &(struct raft_fact){.kind = RAFT_FACT_SENT, .message = &lost});
+    assert_int_equal(decided(f, SITUATION_CAMPAIGN), up_to_date);
+
+    facts_tell(f, 1, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = &lost});
+    assert_int_not_equal(decided(f, SITUATION_CAMPAIGN), up_to_date);
+    breaks_none(f);
+}
+
+static void test_a_wrong_request_without_harm_is_no_right_answer(void **state)
+{
+    struct facts *f = *state;
+    moves_elect(f, 0, 2, 1, 2, "1"); /* Its last entry is of term 1. */
+    const struct situation wrong = break_find(f, RAFT_T03)->situation;
+    assert_int_equal(wrong.kind, SITUATION_CAMPAIGN);
+    cause_drop_harmless(f->model);
+    breaks_none(f);
+    assert_true(situation_is_harmless(&f->model->situations, wrong));
+    assert_false(situation_is_harmless(&f->model->situations, (struct situation){wrong.kind, (uint16_t)~wrong.states}));
+}
+
+static void test_a_request_for_votes_needs_a_stored_log_and_a_pre_vote_does_not(void **state)
+{
+    struct facts *f = *state;
+    struct raft_message m = facts_message(RAFT_REQUEST_VOTE, 0, 1, 2);
+    m.prev_index = m.prev_term = 1;
+    m.pre_vote = true;
+    pass(f, &m, 0, 1);
+    assert_int_equal(decided(f, SITUATION_STORED) | decided(f, SITUATION_CAMPAIGN), 0);
+    ask(f, 0, 1, 2, 1, 1);
+    decided_rightly(f, SITUATION_STORED);
+}
+
+static void test_only_a_grant_or_an_acknowledgement_of_entries_promises(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    const unsigned batch = decided(f, SITUATION_PROMISE);
+    f->model->situations = (struct situations){0};
+    facts_appended(f, 0, 1, 2, 3, 2, HEARTBEAT, 3);
+    facts_sent(f, 0, 2, 2, 2, 2, ENTRIES(E(2, "b")), 3);
+    facts_received(f, 0, 2, 2, 2, 2, ENTRIES(E(2, "b")), 3);
+    facts_answer(f, 2, 0, 2, false, 1);
+    assert_int_equal(decided(f, SITUATION_PROMISE), 0);
+
+    moves_replicate(f, 0, 2, 2, 1, 1, ENTRIES(E(2, "a")), 1);
+    decided_rightly(f, SITUATION_PROMISE);
+    assert_int_equal(decided(f, SITUATION_PROMISE) & batch, 0); /* One entry says nothing about several. */
+}
+
+static void test_entries_count_only_if_they_fit_the_log(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    f->model->situations = (struct situations){0};
+    moves_heartbeat(f, 0, 1, 2, 3, 2, 3);
+    facts_received(f, 0, 2, 2, 2, 2, ENTRIES(E(2, "b")), 3);
+    facts_answer(f, 2, 0, 2, false, 1);
+    assert_int_equal(decided(f, SITUATION_ENTRIES), 0);
+    moves_replicate(f, 0, 2, 2, 1, 1, ENTRIES(E(2, "a"), E(2, "b")), 3);
+    decided_rightly(f, SITUATION_ENTRIES);
+}
+
+static void test_a_missing_entry_counts_when_the_follower_refuses(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    moves_heartbeat(f, 0, 2, 2, 3, 2, 3);
+    assert_int_equal(decided(f, SITUATION_MISMATCH), 0);
+    facts_answer(f, 2, 0, 2, false, 1);
+    decided_rightly(f, SITUATION_MISMATCH);
+
+    f->model->situations = (struct situations){0};
+    moves_heartbeat(f, 0, 2, 2, 3, 2, 3);
+    facts_answer(f, 2, 0, 2, true, 3);
+    assert_int_equal(decided(f, SITUATION_MISMATCH), 0);
+}
+
+static void test_a_refusal_counts_only_for_a_leader_that_stays(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    moves_heartbeat(f, 0, 2, 2, 3, 2, 3);
+    facts_answer(f, 2, 0, 2, false, 1);
+    decided_rightly(f, SITUATION_REPLY);
+
+    f->model->situations = (struct situations){0};
+    facts_answer(f, 2, 0, 3, false, 1);
+    assert_int_equal(decided(f, SITUATION_REPLY), 0);
+}
+
+static void test_an_overtaken_acknowledgement_counts_and_a_repeated_one_does_not(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    facts_appended(f, 0, 1, 2, 3, 2, HEARTBEAT, 3);
+    assert_int_equal(decided(f, SITUATION_REPLY), 0);
+    facts_answer(f, 1, 0, 2, true, 2);
+    moves_heartbeat(f, 0, 1, 2, 3, 2, 3);
+    decided_rightly(f, SITUATION_REPLY);
+}
+
+static void test_a_snapshot_counts_only_from_the_current_leader(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    facts_snapshot_received(f, 2, 1, 1, 1, 1);
+    facts_state(f, 1, RAFT_FACT_SNAPSHOT, 3, 2); /* It compacts its own log. */
+    assert_int_equal(decided(f, SITUATION_SNAPSHOT), 0);
+    facts_snapshot_sent(f, 0, 2, 2, 3, 2);
+    facts_snapshot_received(f, 0, 2, 2, 3, 2);
+    moves_state(f, 2, RAFT_FACT_SNAPSHOT, true, 3, 2);
+    facts_snapshot_answer(f, 2, 0, 2);
+    decided_rightly(f, SITUATION_SNAPSHOT);
+}
+
+static void test_a_read_counts_only_at_a_node_that_cannot_answer(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    const struct raft_message read = {.type = RAFT_CLIENT_REQUEST, .client = {.read = true, .request = "1"}};
+    const struct raft_message write = {.type = RAFT_CLIENT_REQUEST, .client = {.request = "2"}};
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = &read});
+    facts_tell(f, 2, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = &write});
+    assert_int_equal(decided(f, SITUATION_READ), 0);
+
+    moves_elect(f, 1, 3, 3, 2, "2");
+    facts_append(f, 1, true, 4, 3, "c");
+    moves_replicate(f, 1, 2, 3, 1, 1, ENTRIES(E(2, "a"), E(2, "b"), E(3, "c")), 3);
+    moves_heartbeat(f, 1, 2, 3, 4, 3, 4);
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = &read}); /* s0 is deposed. */
+    decided_rightly(f, SITUATION_READ);
+}
+
 static void test_a_shape_wins_over_its_class(void **state)
 {
     (void)state;
@@ -170,6 +385,21 @@ int main(void)
         TEST(test_an_earlier_entry_counts_only_without_one_of_the_leader),
         TEST(test_state_shows_a_request_by_the_adopted_term),
         TEST(test_state_shows_a_rival_when_it_yields),
+        TEST(test_a_refusal_is_a_ballot_only_for_a_candidate),
+        TEST(test_a_refusal_does_not_count_if_the_candidate_wins),
+        TEST(test_unchecked_messages_tell_a_late_vote_from_a_timeout),
+        TEST(test_state_shows_a_lost_ballot_when_the_candidate_yields),
+        TEST(test_a_leader_without_votes_needs_a_ballot),
+        TEST(test_a_campaign_counts_when_a_voter_with_a_better_log_hears_it),
+        TEST(test_a_wrong_request_without_harm_is_no_right_answer),
+        TEST(test_a_request_for_votes_needs_a_stored_log_and_a_pre_vote_does_not),
+        TEST(test_only_a_grant_or_an_acknowledgement_of_entries_promises),
+        TEST(test_entries_count_only_if_they_fit_the_log),
+        TEST(test_a_missing_entry_counts_when_the_follower_refuses),
+        TEST(test_a_refusal_counts_only_for_a_leader_that_stays),
+        TEST(test_an_overtaken_acknowledgement_counts_and_a_repeated_one_does_not),
+        TEST(test_a_snapshot_counts_only_from_the_current_leader),
+        TEST(test_a_read_counts_only_at_a_node_that_cannot_answer),
         TEST(test_a_shape_wins_over_its_class),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,11 +17,13 @@ struct decider {
     uint16_t open[SITUATION_KINDS];   /* the same, if its answer has not been seen yet */
     uint64_t stood;                   /* the latest term in which it was a candidate */
     struct log_end stood_with;
+    bool stood_behind; /* Another member's log was more up-to-date then. */
     uint64_t followed; /* the latest term whose leader it has heard */
     uint64_t asked;    /* the term of a RequestVote that it has not answered; 0: there is none */
     char asker[RAFT_NODE_NAME];
     uint64_t adopted;  /* the latest term that was taken for a sign of a request */
     uint16_t assumed;  /* the state of SITUATION_BEHIND that only this sign has shown */
+    bool has_conflict; /* The latest AppendEntries that matched its log replaces an entry. */
     bool has_replaced; /* an entry of its log, in this incarnation */
 };
 
@@ -45,6 +47,16 @@ static bool hears_messages(const struct raft_node *n)
     return n->book.trigger.at.how != RAFT_HOW_NONE;
 }
 
+static struct raft_node *member_next(const struct scene *c, struct raft_node *n)
+{
+    struct raft_node *const all = c->step.model->node;
+    for (n = n ? n + 1 : all + c->step.cluster->first_node; n < all + c->step.cluster->end_node; n++) {
+        if (n->cluster == c->node->cluster && n != c->node)
+            return n;
+    }
+    return NULL;
+}
+
 /* ---- counting ---- */
 
 /* The fourth trait of each situation is whether the node has restarted. */
@@ -66,8 +78,9 @@ static void situation_meet(struct scene *c, enum situation_kind kind, bool first
     situation_close(c, kind);
 }
 
-/* If the situation was not recognized before its wrong answer, its absence from another run would mean nothing. An
- * exception is a follower that keeps an entry which its leader lacks: its state shows only the right answer. */
+/* If the situation was not recognized before its wrong answer, its absence from another run would mean nothing. The
+ * exceptions are a follower that keeps an entry which its leader lacks, and a candidate that leads without a majority:
+ * their state shows only the right answer. */
 static void breaks_label(struct raft_model *m, void *state)
 {
     for (size_t i = m->breaks; i-- > 0 && !m->rule_break[i].has_situation;) {
@@ -80,6 +93,8 @@ static void breaks_label(struct raft_model *m, void *state)
             b->situation = (struct situation){kind, own->latest[kind]};
         else if (kind == SITUATION_CONFLICT || (own && keeps_entry && !hears_messages(&m->node[b->at.node])))
             b->situation = (struct situation){SITUATION_CONFLICT, UINT16_MAX};
+        else if (kind == SITUATION_BALLOT)
+            b->situation = (struct situation){SITUATION_BALLOT, UINT16_MAX};
     }
 }
 
@@ -90,6 +105,12 @@ static struct log_end log_end_of(struct raft_node *n)
     struct log_end end;
     end.is_known = vote_log_end(n, &end.last, &end.term) || (!n->last && (n->own_log || n->incarnation == 1));
     return end;
+}
+
+static bool is_ahead(struct raft_node *n, struct log_end its)
+{
+    const struct log_end own = log_end_of(n);
+    return its.is_known && own.is_known && vote_is_behind(its.last, its.term, own.last, own.term);
 }
 
 /* The node's first vote of a term; NULL: it has given none. */
@@ -108,7 +129,7 @@ static void vote_weigh(struct scene *c, const char *candidate, uint64_t term, st
 {
     const struct raft_vote *vote = vote_of(c, term);
     const struct log_end own = log_end_of(c->node);
-    const bool is_behind = its.is_known && own.is_known && vote_is_behind(its.last, its.term, own.last, own.term);
+    const bool is_behind = is_ahead(c->node, its);
     const bool has_stood = c->own->stood == term;
     const bool is_busy = c->own->asked == term && strcmp(c->own->asker, candidate) != 0;
     if (vote && !strcmp(vote->candidate, candidate))
@@ -129,8 +150,25 @@ static void candidacy_see(struct scene *c, uint64_t term)
     c->own->stood = term;
     if (term == c->own->adopted) /* Its own timer has raised the term. */
         c->step.model->situations.decided[SITUATION_BEHIND] &= (uint16_t)~c->own->assumed;
-    situation_meet(c, SITUATION_CAMPAIGN, end.term + 1 < term, end.last > c->node->commit, c->node->snapshot);
+    c->own->stood_behind = false;
+    for (struct raft_node *other = NULL; (other = member_next(c, other));)
+        c->own->stood_behind |= is_ahead(other, end);
+    situation_open(c, SITUATION_CAMPAIGN, end.term + 1 < term, c->own->stood_behind, c->node->snapshot);
+    situation_meet(c, SITUATION_STORED, end.last > c->node->commit, c->node->snapshot, false);
+    situation_close(c, SITUATION_BALLOT);
     situation_close(c, SITUATION_RESTART);
+}
+
+/* A request that overstates its log may show only in the vote of a node whose log is ahead. */
+static void campaign_hear(struct scene *c, const struct raft_message *m)
+{
+    struct raft_node *sender = step_node(&c->step, m->from);
+    if (!sender)
+        return;
+    struct scene candidate = scene_of(&c->step, c->all, sender);
+    const struct decider *its = candidate.own;
+    if (its->stood == m->term && (!its->stood_behind || is_ahead(c->node, its->stood_with)))
+        situation_close(&candidate, SITUATION_CAMPAIGN);
 }
 
 static bool is_candidate(const struct scene *c)
@@ -152,6 +190,7 @@ static void request_receive(struct scene *c, const struct raft_message *m, struc
         return;
     c->own->open[SITUATION_BEHIND] = 0;
     vote_weigh(c, m->from, m->term, its);
+    campaign_hear(c, m);
     c->own->asked = m->term;
     memcpy(c->own->asker, m->from, RAFT_NODE_NAME);
 }
@@ -173,8 +212,20 @@ static void ballot_receive(struct scene *c, const struct raft_message *m)
     size_t votes = 2; /* its own, and this one */
     for (size_t i = 0; i < c->node->book.exchanges; i++)
         votes += c->node->book.exchange[i].vote_got.term == term;
+    const uint16_t earlier = c->own->open[SITUATION_BALLOT];
     if (term <= c->node->term && (is_stale || is_repeated || !m->success || 2 * votes <= c->step.cluster->peers))
-        situation_meet(c, SITUATION_BALLOT, is_stale, is_repeated, m->success);
+        situation_open(c, SITUATION_BALLOT, is_stale, is_repeated, m->success);
+    c->own->open[SITUATION_BALLOT] |= earlier;
+}
+
+/* Only a lost election shows the right answer. A node that leads too early may be seen to lead only after the missing
+ * vote has come. */
+static void ballot_settle(struct scene *c)
+{
+    if (c->node->leading >= c->own->stood)
+        c->own->open[SITUATION_BALLOT] = 0;
+    else if (!is_candidate(c))
+        situation_close(c, SITUATION_BALLOT);
 }
 
 /* ---- messages ---- */
@@ -197,7 +248,7 @@ static void entries_receive(struct scene *c, const struct raft_message *m)
     if (m->commit > n->commit && (m->commit > end || differs))
         situation_meet(c, SITUATION_UNVERIFIED, next, is_next_older, differs || is_missing);
     if (is_missing || differs) {
-        situation_meet(c, SITUATION_MISMATCH, is_missing, m->entries, m->prev_index == n->snapshot);
+        situation_open(c, SITUATION_MISMATCH, is_missing, m->entries, m->prev_index == n->snapshot);
         return;
     }
     if (MIN(m->commit, end) < n->commit)
@@ -208,6 +259,7 @@ static void entries_receive(struct scene *c, const struct raft_message *m)
         situation_meet(c, SITUATION_TAIL, m->entries, is_next_older, false);
     if (m->entries)
         situation_meet(c, SITUATION_ENTRIES, m->prev_index < n->last, m->entries > 1, m->prev_index < n->snapshot);
+    c->own->has_conflict = has_conflict;
     c->own->has_replaced |= has_conflict;
 }
 
@@ -291,6 +343,14 @@ static void entries_send(struct scene *c, const struct raft_message *m)
                    MAX(n->last, m->prev_index + m->entries) > index);
 }
 
+/* DRD may know only a part of the log, and then only a refusal shows that the entry was missing. */
+static void entries_answer(struct scene *c, const struct raft_message *m)
+{
+    if (m->success)
+        c->own->open[SITUATION_MISMATCH] = 0;
+    situation_close(c, SITUATION_MISMATCH);
+}
+
 static void message_send(struct scene *c, const struct raft_message *m)
 {
     const bool is_vote = m->type == RAFT_REQUEST_VOTE_RESULT;
@@ -302,9 +362,11 @@ static void message_send(struct scene *c, const struct raft_message *m)
         entries_send(c, m);
     if (is_vote)
         request_answer(c, m);
-    const bool has_entries = m->type == RAFT_APPEND_ENTRIES_RESULT && c->node->book.heard.count;
-    if (m->success && (is_vote || has_entries))
-        situation_meet(c, SITUATION_PROMISE, is_vote, false, false);
+    if (m->type == RAFT_APPEND_ENTRIES_RESULT)
+        entries_answer(c, m);
+    const uint64_t entries = m->type == RAFT_APPEND_ENTRIES_RESULT ? c->node->book.heard.count : 0;
+    if (m->success && (is_vote || entries))
+        situation_meet(c, SITUATION_PROMISE, is_vote, entries > 1, entries && c->own->has_conflict);
 }
 
 /* The fields of such a message may count differently, so the candidate's log comes from its state. */
@@ -318,6 +380,8 @@ static void unchecked(struct step *s, void *state)
     const struct decider *from = scene_of(s, state, sender).own;
     if (m->type == RAFT_APPEND_ENTRIES && m->term >= s->node->term)
         winner_hear(&c, m->term);
+    if (m->type == RAFT_REQUEST_VOTE_RESULT && is_candidate(&c))
+        ballot_receive(&c, m);
     if (m->type != RAFT_REQUEST_VOTE || from->stood != m->term)
         return;
     request_receive(&c, m, from->stood_with);
@@ -328,14 +392,11 @@ static void unchecked(struct step *s, void *state)
 
 /* ---- the nodes' state ---- */
 
-static struct raft_node *member_next(const struct scene *c, struct raft_node *n)
+/* State does not show which votes the candidate got. Messages do, and a candidate that got none has counted none. */
+static void candidacy_lose(struct scene *c)
 {
-    struct raft_node *const all = c->step.model->node;
-    for (n = n ? n + 1 : all + c->step.cluster->first_node; n < all + c->step.cluster->end_node; n++) {
-        if (n->cluster == c->node->cluster && n != c->node)
-            return n;
-    }
-    return NULL;
+    if (!c->step.model->messages)
+        situation_meet(c, SITUATION_BALLOT, false, false, false);
 }
 
 /* A follower sends no requests, so only a candidate can tell it of a term that has no leader. A leader or a candidate
@@ -350,7 +411,7 @@ static void term_adopt(struct scene *c, uint64_t term)
         return;
     }
     if (is_candidate(c))
-        situation_meet(c, SITUATION_BALLOT, false, false, false);
+        candidacy_lose(c);
     if (is_candidate(c) || (n->leading && n->leading == n->term) || (t && t->leaders))
         return;
 
@@ -378,6 +439,7 @@ static void candidate_yield(struct scene *c, uint64_t term)
         if (other->term == term && vote_of(&voter, term))
             vote_weigh(&voter, c->node->id, term, c->own->stood_with);
     }
+    candidacy_lose(c);
     winner_hear(c, term);
 }
 
@@ -457,6 +519,7 @@ static void after(struct step *s, void *state)
         copy_count(&c, f->entry.index);
     if (n->own_log && n->term)
         situation_close(&c, SITUATION_RESTART);
+    ballot_settle(&c);
     breaks_label(s->model, state);
 }
 
