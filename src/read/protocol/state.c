@@ -14,8 +14,7 @@
 #include "store/watch_setting.h"
 #include "util/alloc.h"
 
-#define VERSION "2." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
-#define FORMER_VERSION "1.3 "          /* A run without bytes keeps its records. */
+#define VERSION "3." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
 #define WARNINGS_FACT "state_warnings"
 #define OMISSIONS_FACT "watch_omissions"
 #define GAP_LINES 3   /* Two threads that print at once spoil two lines, and the next line makes up for those. */
@@ -398,7 +397,8 @@ static bool flags_load(struct store *s, unsigned long *flags)
 {
     char text[TEXT_MAX] = "";
     store_fact(s, STATE_FACT, text, sizeof text);
-    const bool is_final = text_starts(text, FORMER_VERSION) && !store_has(s, STORE_STREAMS);
+    /* A run without bytes keeps the records of a former version. */
+    const bool is_final = (text_starts(text, "1.3 ") || text_starts(text, "2.3 ")) && !store_has(s, STORE_STREAMS);
     const bool is_read = !derived_is_hidden(s) && (text_starts(text, VERSION) || is_final);
     *flags = is_read ? strtoul(strchr(text, ' '), NULL, 10) : 0;
     return is_read;
