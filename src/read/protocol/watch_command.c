@@ -19,15 +19,18 @@ struct command_part {
     /* A hook doubts a part that may say what one node has done with the entry, such as a flag. */
     bool is_undoubted;
     uint64_t first_value; /* a key */
-    bool varies;          /* New entries have different values. */
+    size_t usual, other;  /* the entries that begin with that value, and with another */
     bool changes;         /* in the first copy of an entry */
+    size_t rewritten;     /* the entries in which a holder has changed its own copy */
 };
 
 struct copies {
     uint64_t first_holder;
     size_t holders;
-    json_t *parts; /* of each different copy, in an array */
+    json_t *parts;      /* of each different copy, in an array */
+    uint32_t rewritten; /* one bit for each part */
 };
+_Static_assert(PARTS_MOST <= 32, "copies.rewritten has too few bits");
 
 /* A doubted part is in an array. */
 static const char *text_of(const json_t *parts, const struct command_part *part)
@@ -62,7 +65,8 @@ static void first_copy_see(struct command_part *part, const json_t *parts)
     part->has_value |= !text_is(text, WATCH_MARK WATCH_MARK_END);
     part->has_unknown |= strstr(text, WATCH_MARK WATCH_MARK_END) != NULL;
     part->first_value = part->first_value ?: map_text_key(text);
-    part->varies |= part->first_value != map_text_key(text);
+    part->usual += part->first_value == map_text_key(text);
+    part->other += part->first_value != map_text_key(text);
 }
 
 static void later_copy_see(struct command_part *part, const struct copies *c, const json_t *parts)
@@ -86,6 +90,18 @@ static void later_copy_see(struct command_part *part, const struct copies *c, co
     free(other);
 }
 
+/* `own` is the first copy that this holder had. */
+static void rewrites_count(struct watch_commands *all, struct copies *c, const json_t *own, const json_t *parts)
+{
+    for (size_t i = 0; i < all->parts; i++) {
+        struct command_part *part = &all->part[i];
+        if (text_is(text_of(own, part), text_of(parts, part)))
+            continue;
+        part->rewritten += !(c->rewritten >> i & 1);
+        c->rewritten |= UINT32_C(1) << i;
+    }
+}
+
 void watch_commands_see(struct watch_commands *all, uint64_t holder, uint64_t index, const json_t *entry)
 {
     const char *name;
@@ -100,8 +116,8 @@ void watch_commands_see(struct watch_commands *all, uint64_t holder, uint64_t in
         c = xmemdup(&(struct copies){holder, .parts = json_array()}, sizeof *c);
         map_put(&all->copies, key, c);
     }
-    const bool is_new_holder = !map_get(&all->holders, map_pair_key(key, holder));
-    map_put(&all->holders, map_pair_key(key, holder), c);
+    const json_t *own = map_get(&all->holders, map_pair_key(key, holder));
+    const bool is_new_holder = !own;
     c->holders += is_new_holder;
     for (struct command_part *part = all->part; part < all->part + all->parts; part++) {
         if (!json_array_size(c->parts))
@@ -117,6 +133,10 @@ void watch_commands_see(struct watch_commands *all, uint64_t holder, uint64_t in
         known++;
     if (known == json_array_size(c->parts))
         json_array_append(c->parts, parts);
+    if (is_new_holder)
+        map_put(&all->holders, map_pair_key(key, holder), json_array_get(c->parts, known));
+    else
+        rewrites_count(all, c, own, parts);
 }
 
 void watch_commands_fini(struct watch_commands *all)
@@ -140,10 +160,22 @@ static bool is_local(const struct command_part *part)
     return part->unequal > part->equal;
 }
 
+/* A count of acknowledgements begins with one value in most entries, and the nodes change it in most of them. One entry
+ * cannot show that: a bug may have overwritten its command. */
+static bool is_progress(const struct command_part *part)
+{
+    const size_t shared = part->equal + part->unequal;
+    return part->usual > part->other && part->rewritten > 1 && 2 * part->rewritten > shared;
+}
+
 /* A flag such as `applied` begins with one value in all entries, and the hook may miss its change. */
 static bool is_compared(const struct watch_commands *all, const struct command_part *part)
 {
-    return all->is_given || (!is_local(part) && (part->is_undoubted || (part->varies && !part->changes)));
+    if (all->is_given)
+        return true;
+    if (is_local(part) || is_progress(part))
+        return false;
+    return part->is_undoubted || (part->other && !part->changes);
 }
 
 /* The program's encoding rounds its dates, or each node sets them. */
@@ -234,7 +266,7 @@ char *watch_commands_text(const struct watch_commands *all)
 void watch_commands_print_omissions(const struct watch_commands *all, const char *prefix, FILE *out)
 {
     for (const struct command_part *part = all->part; part < all->part + all->parts; part++) {
-        if (!is_compared(all, part) && part->has_difference)
+        if (!is_compared(all, part) && (part->has_difference || is_progress(part)))
             fprintf(out, "%s%s is not compared: %s\n", prefix, part->name,
                     is_local(part) ? "it differs between the nodes in most entries"
                                    : "it may say what one node has done with the entry");

@@ -14,7 +14,7 @@ struct watch_commands {
     struct command_part *part;
     size_t parts;
     struct map copies;  /* by index and term */
-    struct map holders; /* by index, term and holder */
+    struct map holders; /* the parts of a holder's first copy, by index, term and holder */
 };
 
 /* `entry` is an element of a line's log, and `holder` stands for its object. */

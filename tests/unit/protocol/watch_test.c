@@ -197,6 +197,20 @@ static void commands(void **state)
                       "2.0 0 'id':{'id':2},'term':{'t':1},'first':1,'log':[[1,{'k':'a','v':'1','s':''}],"
                       "[1,{'k':'b','v':'9','s':''}],[1,{'k':'c','v':'3','s':''}]]"),
                 LINES("entry      i, e.term, join(k, v)\n", "# s is not compared"), LINES("WRITE THESE"));
+
+    /* The nodes count acknowledgements in `n`, once before the hook sees it. A bug overwrites each `v`, and one `op` of
+     * three. */
+#define ENTRY(op, v, n) "[1,{'op':'" #op "','v':'" #v "','n':'" #n "'}]"
+#define FRESH "'term':{'t':1},'first':1,'log':[" ENTRY(set, a, 1) "," ENTRY(set, b, 1) "," ENTRY(set, c, 2) "]"
+    guess_check(LINES("1.0 0 'id':{'id':1}," LOG_FILE "," FRESH, "2.0 0 'id':{'id':2}," FRESH,
+                      "1.0 1 'log':[" ENTRY(set, x, 2) "," ENTRY(set, y, 3) "," ENTRY(del, z, 2) "]",
+                      "2.0 1 'log':[" ENTRY(set, a, 1) "," ENTRY(set, b, 1) "," ENTRY(del, c, 2) "]"),
+                LINES("join(op, v)\n", "# n is not compared"), LINES("WRITE THESE"));
+
+    /* A bug overwrites the only entry. */
+    guess_check(LINES("1.0 0 'id':{'id':1},'term':{'t':1}," LOG_FILE ",'first':1,'log':[" ENTRY(set, a, 1) "]",
+                      "1.0 1 'log':[" ENTRY(set, b, 1) "]"),
+                LINES("join(op, v, n)\n"), LINES("not compared"));
 }
 
 /* Each node holds one copy of an entry. */
