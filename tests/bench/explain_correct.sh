@@ -42,10 +42,10 @@ variant() {
 said() {
     jq -er --arg outcomes "${OUTCOMES:-no}" '
         def grade(is_seen; otherwise): if is_seen then "seen " else otherwise end;
-        (if .outcome == "passed" then "harmless " else "possible " end) as $doubted | .verdict.status,
+        (if .outcome == "unchecked" then "possible " else "harmless " end) as $doubted | .verdict.status,
         (.verdict, .also_seen[] | select(.property) | grade(.seen; $doubted) + .property),
         (.cause, .rule_breaks[] | select(.class) | grade(.certainty != "likely"; "harmless ") + .class + " " + .event + " " + .text),
-        (select($outcomes == "yes" and .outcome != "passed" and (.verdict.property | not)) |
+        (select($outcomes == "yes" and .outcome != "passed" and (.verdict.seen | not) and (.outcome == "failed" or (.verdict.property | not))) |
          "seen " + .outcome + ": " + .diagnostic.title)' "$1"
 }
 
@@ -178,6 +178,15 @@ reads_empty_log() {
     node=${node%%[ ,]*}
     opened=$("$drd" log --all --node "$node" --kind openat "$1" | sed -n 's|^[^@]*@\([0-9]*\) .*/version-2/log\..*|\1|p' | tail -n 1)
     [ -n "$opened" ] && "$drd" log --all --node "$node" --kind read --from "$node@$opened" "$1" | grep -m 1 ' read ' | grep -q ' 0 bytes'
+}
+
+# shellcheck disable=SC2317 # called by the name in true_breaks
+# That node had closed its oldest snapshot without reading it, because the file was too short.
+lacks_snapshots() {
+    node=${3#failed: }
+    node=${node%%[ ,]*}
+    opened=$("$drd" log --all --node "$node" --kind openat "$1" | sed -n 's|^[^@]*@\([0-9]*\) .*/snapshot\.0", 0, 0 -> \([0-9]*\)$|\1 \2|p' | tail -n 1)
+    [ -n "$opened" ] && "$drd" log --all --node "$node" --from "$node@${opened% *}" "$1" | grep -Em 1 " (read|close) ${opened#* } " | grep -q ' close '
 }
 
 # is_true PROGRAM RUN LINE: whether this line stands in true_breaks, and its check, if it has one, agrees.
