@@ -5,7 +5,8 @@
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/store"
-cc -g -I"$here/../../include" -o voter "$here/verify/voter.c"
+cp "$here/verify/voter.c" .
+cc -g -I"$here/../../include" -o voter voter.c
 
 # verify STATUS RUN SCENE CONDITION
 verify() {
@@ -31,6 +32,14 @@ expect 0 "$drd" verify -j 1 --runs 3 old.verify -- ./voter calm
 says 'This shows only that the test now passes'
 sed 's/^situation .*/situation rival 0 0/' early.verify >bad.verify
 refuse 129 '*bad.verify: line *: situation: *' "$drd" verify -j 1 bad.verify
+
+# Without a situation, DRD searches for the bug, and sees no cure while the faulty line is unchanged.
+expect 0 "$drd" simulate -o erase.drd -- ./voter erase
+"$drd" explain erase.drd >out || true
+expect 2 "$drd" verify -j 1 --runs 3 erase.drd -- ./voter never
+says 'UNKNOWN +The test passes, but DRD cannot recognize the situation of this bug.* voter.c:[0-9]+ is unchanged'
+sed -i 's/if (erases)/if (0)/' voter.c
+verify 0 erase.drd never '.situation == null and .searched > 0'
 
 # A later failure is no cure, and neither is a change that breaks the end of the test.
 expect 1 "$drd" verify -j 1 early.drd -- ./voter late

@@ -130,7 +130,7 @@ static bool wants_failure_search(const struct check *k)
 
 static bool lacks_situation(const struct check *k)
 {
-    return !k->result->doubt && cure_doubt(k) == DOUBT_UNMET;
+    return !k->result->doubt && (cure_doubt(k) == DOUBT_UNMET || cure_is_unrecognized(k));
 }
 
 /* If these conditions lead to the situation at all, more of the same runs are the best search for it. */
@@ -346,8 +346,6 @@ void check_settle(struct check *k)
     }
     if (!r->doubt && !check_has_failed(k))
         r->doubt = cure_doubt(k);
-    if (verify_doubt_is_of_rule(r->doubt))
-        cure_line_compare(r);
     if (check_has_failed(k))
         r->verdict = VERIFY_FAILS;
     else
@@ -460,6 +458,7 @@ bool verify_check(struct verify_result *r, const struct verify_options *o, struc
                                                     .variables = variables.word,
                                                     .is_confined = r->is_foreign || has_foreign_variables};
         target_compare_environment(&r->environment);
+        cure_line_compare(r);
         is_good = stages_run(&k, e);
         reruns_close(&k.reruns);
         words_fini(&variables);

@@ -50,6 +50,8 @@ bool example_see(void *context, const struct rerun *run, struct drd_error *e);
 void cure_see(struct check *k, const struct triage_result *run);
 /* Counts again, because the old build's runs may have changed the need. */
 void cure_count(struct check *k);
+/* A broken rule caused the failure of a run, but DRD cannot tell whether its situation comes up. */
+bool cure_is_unrecognized(const struct check *k);
 enum verify_doubt cure_doubt(const struct check *k);
 void cure_line_compare(struct verify_result *r);
 

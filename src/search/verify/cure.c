@@ -47,6 +47,11 @@ void cure_see(struct check *k, const struct triage_result *run)
     cure_count(k);
 }
 
+bool cure_is_unrecognized(const struct check *k)
+{
+    return k->result->baseline && !k->subject.need.situation.kind && case_failure_is_of_rule(&k->subject.failure);
+}
+
 /* The old build may have decided rightly in this situation too. The more often it did, the more runs a cure needs. */
 enum verify_doubt cure_doubt(const struct check *k)
 {
@@ -54,7 +59,7 @@ enum verify_doubt cure_doubt(const struct check *k)
     const struct verify_cure *cure = &k->result->cure;
     const struct rates decisions = {{old->failed + old->right, old->failed}, {cure->met, 0}};
     if (!old->need.situation.kind)
-        return DOUBT_NONE;
+        return cure_is_unrecognized(k) && *cure->unchanged ? DOUBT_UNMET : DOUBT_NONE;
     if (cure->broken) /* If the test passes nevertheless, the rule was not the cause of its failure. */
         return case_failure_is_of_raft(&old->failure) ? DOUBT_BROKEN : DOUBT_NONE;
     if (cure->harmless)

@@ -396,17 +396,20 @@ static void cured_print(const struct verify_result *r, FILE *out)
 static void unmet_print(const struct verify_result *r, FILE *out)
 {
     const struct verify_cure *cure = &r->cure;
-    const bool may_be_unseen = r->doubt == DOUBT_UNMET && !cure->has_messages;
+    const enum situation_kind kind = r->subject.need.situation.kind;
+    const bool may_be_unseen = kind && r->doubt == DOUBT_UNMET && !cure->has_messages;
     const unsigned broken = cure->broken + cure->harmless;
     fputs("The test passes, but ", out);
-    if (r->doubt == DOUBT_BROKEN)
+    if (!kind)
+        fputs("DRD cannot recognize the situation of this bug", out);
+    else if (r->doubt == DOUBT_BROKEN)
         fprintf(out, "a node may still have broken the rule in %u run%s", broken, broken == 1 ? "" : "s");
     else if (cure->met)
         fprintf(out, "the situation came up in only %u of %u runs", cure->met, cure->runs);
     else if (cure->near)
         fputs("no node had to decide in the state of the failure", out);
     else
-        fputs(situation_rows[r->subject.need.situation.kind].absent, out);
+        fputs(situation_rows[kind].absent, out);
     fprintf(out, ".\n           The change may only have %s.",
             r->doubt == DOUBT_BROKEN ? "hidden the harm" : "removed the trigger");
     if (*cure->unchanged) {
@@ -418,7 +421,8 @@ static void unmet_print(const struct verify_result *r, FILE *out)
     if (may_be_unseen)
         fputs("           DRD read no messages, and a refusal may leave no trace in the state.\n", out);
     if (r->searched)
-        fprintf(out, "           DRD also searched %u other runs for the situation.\n", r->searched);
+        fprintf(out, "           DRD also searched %u other runs for the %s.\n", r->searched,
+                kind ? "situation" : "bug");
 }
 
 static void verdict_print(const struct verify_result *r, bool color, FILE *out)

@@ -3,6 +3,7 @@
  *   early   node 3 votes twice in the first round
  *   late    it does so in a round near the end
  *   never   it refuses the second candidate
+ *   erase   as never, but the first leader deletes its own entry
  *   calm    there is no second candidate
  *   fails   as never, but the test fails at its end
  *   slow    as never, after a set-up of 3 s */
@@ -33,6 +34,15 @@ static void rival_yield(uint64_t term)
     mark(2, DRD_MARK_ROLE, term, DRD_FOLLOWER);
 }
 
+static void entry_write(const char *scene)
+{
+    const int erases = !strcmp(scene, "erase");
+    mark(1, DRD_MARK_APPEND, 1, 1);
+    if (erases)
+        drd_mark(drd_mark_of(1, DRD_MARK_TRUNCATE), 0, 0, 0, NULL, 0);
+    mark(1, DRD_MARK_APPEND, erases ? 1 : 2, 1);
+}
+
 int main(int argc, char **argv)
 {
     const char *scene = argc > 1 ? argv[1] : "";
@@ -56,6 +66,7 @@ int main(int argc, char **argv)
             mark(3, DRD_MARK_VOTE, term, 2);
         } else if (term == 1 && strcmp(scene, "calm") != 0) {
             rival_yield(term);
+            entry_write(scene);
         }
     }
     if (strcmp(scene, "fails") != 0)

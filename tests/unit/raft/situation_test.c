@@ -364,6 +364,39 @@ static void test_a_read_counts_only_at_a_node_that_cannot_answer(void **state)
     decided_rightly(f, SITUATION_READ);
 }
 
+static void test_a_disruption_counts_only_if_the_node_keeps_a_living_leader(void **state)
+{
+    struct facts *f = *state;
+    const struct raft_message heartbeat = facts_message(RAFT_APPEND_ENTRIES, 0, 1, 2);
+    moves_lead(f);
+    ask(f, 2, 1, 3, 3, 2);
+    assert_int_equal(decided(f, SITUATION_HEARD), 0);
+    pass(f, &heartbeat, 0, 1);
+    assert_int_not_equal(decided(f, SITUATION_HEARD), 0);
+}
+
+static void test_a_vote_is_no_answer_to_a_disruption(void **state)
+{
+    struct facts *f = *state;
+    const struct raft_message heartbeat = facts_message(RAFT_APPEND_ENTRIES, 0, 1, 2);
+    moves_lead(f);
+    ask(f, 2, 1, 3, 3, 2);
+    answer(f, 1, 2, 3, true);
+    pass(f, &heartbeat, 0, 1);
+    assert_int_equal(decided(f, SITUATION_HEARD), 0);
+}
+
+static void test_the_first_apply_is_a_state_of_its_own(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    facts_tell(f, 2, &(struct raft_fact){.kind = RAFT_FACT_APPLY, .entry = {.index = 1, .term = 1}});
+    const unsigned first = decided(f, SITUATION_APPLY);
+    facts_tell(f, 2, &(struct raft_fact){.kind = RAFT_FACT_APPLY, .entry = {.index = 2, .term = 2}});
+    assert_int_not_equal(first, 0);
+    assert_int_not_equal(decided(f, SITUATION_APPLY), first);
+}
+
 static void test_a_shape_wins_over_its_class(void **state)
 {
     (void)state;
@@ -400,6 +433,9 @@ int main(void)
         TEST(test_an_overtaken_acknowledgement_counts_and_a_repeated_one_does_not),
         TEST(test_a_snapshot_counts_only_from_the_current_leader),
         TEST(test_a_read_counts_only_at_a_node_that_cannot_answer),
+        TEST(test_a_disruption_counts_only_if_the_node_keeps_a_living_leader),
+        TEST(test_a_vote_is_no_answer_to_a_disruption),
+        TEST(test_the_first_apply_is_a_state_of_its_own),
         TEST(test_a_shape_wins_over_its_class),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -21,10 +21,11 @@ struct decider {
     uint64_t followed; /* the latest term whose leader it has heard */
     uint64_t asked;    /* the term of a RequestVote that it has not answered; 0: there is none */
     char asker[RAFT_NODE_NAME];
-    uint64_t adopted;  /* the latest term that was taken for a sign of a request */
-    uint16_t assumed;  /* the state of SITUATION_BEHIND that only this sign has shown */
-    bool has_conflict; /* The latest AppendEntries that matched its log replaces an entry. */
-    bool has_replaced; /* an entry of its log, in this incarnation */
+    uint64_t disrupted; /* the latest term in which it had a leader, and was asked for a vote in a later term */
+    uint64_t adopted;   /* the latest term that was taken for a sign of a request */
+    uint16_t assumed;   /* the state of SITUATION_BEHIND that only this sign has shown */
+    bool has_conflict;  /* The latest AppendEntries that matched its log replaces an entry. */
+    bool has_replaced;  /* an entry of its log, in this incarnation */
 };
 
 /* The node of a step. */
@@ -289,6 +290,21 @@ static void read_receive(struct scene *c)
         situation_meet(c, SITUATION_READ, leads, is_behind, is_new);
 }
 
+/* A node may vote once its leader is gone. So only a later AppendEntries of that leader shows the right answer. */
+static void disruption_see(struct scene *c, const struct raft_message *m, bool is_sent)
+{
+    const struct raft_node *n = c->node;
+    const bool has_leader = node_leads(n) || (n->term && c->own->followed == n->term);
+    if (m->type == RAFT_REQUEST_VOTE && !is_sent && m->term > n->term && has_leader) {
+        situation_open(c, SITUATION_HEARD, m->pre_vote, node_leads(n), false);
+        c->own->disrupted = n->term;
+    } else if (m->type == RAFT_REQUEST_VOTE_RESULT && is_sent && m->success) {
+        c->own->open[SITUATION_HEARD] = 0;
+    } else if (m->type == RAFT_APPEND_ENTRIES && m->term == c->own->disrupted && m->term == n->term) {
+        situation_close(c, SITUATION_HEARD);
+    }
+}
+
 static void message_receive(struct scene *c, const struct raft_message *m)
 {
     const struct raft_node *n = c->node;
@@ -496,6 +512,10 @@ static void before(struct step *s, void *state)
     struct scene c = scene_of(s, state, s->node);
     if (f->again || f->loaded)
         return;
+    if (f->kind == RAFT_FACT_RECEIVED || f->kind == RAFT_FACT_SENT)
+        disruption_see(&c, f->message, f->kind == RAFT_FACT_SENT);
+    if (f->kind == RAFT_FACT_APPLY && !f->is_restored)
+        situation_meet(&c, SITUATION_APPLY, s->node->snapshot, s->node->applied <= s->node->snapshot, false);
     if (f->kind == RAFT_FACT_RECEIVED)
         message_receive(&c, f->message);
     else if (f->kind == RAFT_FACT_SENT)
