@@ -21,16 +21,16 @@ struct command_part {
     uint64_t first_value; /* a key */
     size_t usual, other;  /* the entries that begin with that value, and with another */
     bool changes;         /* in the first copy of an entry */
-    size_t rewritten;     /* the entries in which a holder has changed its own copy */
+    size_t rewritten;     /* the entries in which the first holder and another have each changed their own copy */
 };
 
 struct copies {
     uint64_t first_holder;
     size_t holders;
-    json_t *parts;      /* of each different copy, in an array */
-    uint32_t rewritten; /* one bit for each part */
+    json_t *parts;               /* of each different copy, in an array */
+    uint32_t by_first, by_other; /* the parts that holders have changed, one bit for each */
 };
-_Static_assert(PARTS_MOST <= 32, "copies.rewritten has too few bits");
+_Static_assert(PARTS_MOST <= 32, "struct copies has too few bits");
 
 /* A doubted part is in an array. */
 static const char *text_of(const json_t *parts, const struct command_part *part)
@@ -91,14 +91,16 @@ static void later_copy_see(struct command_part *part, const struct copies *c, co
 }
 
 /* `own` is the first copy that this holder had. */
-static void rewrites_count(struct watch_commands *all, struct copies *c, const json_t *own, const json_t *parts)
+static void rewrites_count(struct watch_commands *all, struct copies *c, uint64_t holder, const json_t *own,
+                           const json_t *parts)
 {
+    uint32_t *changed = holder == c->first_holder ? &c->by_first : &c->by_other;
     for (size_t i = 0; i < all->parts; i++) {
         struct command_part *part = &all->part[i];
-        if (text_is(text_of(own, part), text_of(parts, part)))
+        if (*changed >> i & 1 || text_is(text_of(own, part), text_of(parts, part)))
             continue;
-        part->rewritten += !(c->rewritten >> i & 1);
-        c->rewritten |= UINT32_C(1) << i;
+        *changed |= UINT32_C(1) << i;
+        part->rewritten += (c->by_first & c->by_other) >> i & 1;
     }
 }
 
@@ -136,7 +138,7 @@ void watch_commands_see(struct watch_commands *all, uint64_t holder, uint64_t in
     if (is_new_holder)
         map_put(&all->holders, map_pair_key(key, holder), json_array_get(c->parts, known));
     else
-        rewrites_count(all, c, own, parts);
+        rewrites_count(all, c, holder, own, parts);
 }
 
 void watch_commands_fini(struct watch_commands *all)
@@ -160,8 +162,8 @@ static bool is_local(const struct command_part *part)
     return part->unequal > part->equal;
 }
 
-/* A count of acknowledgements begins with one value in most entries, and the nodes change it in most of them. One entry
- * cannot show that: a bug may have overwritten its command. */
+/* A count of acknowledgements begins with one value in most entries, and both the leader and a follower change it in
+ * most of them. One entry or one side cannot show that: a bug may have overwritten the command. */
 static bool is_progress(const struct command_part *part)
 {
     const size_t shared = part->equal + part->unequal;

@@ -204,8 +204,15 @@ static void commands(void **state)
 #define FRESH "'term':{'t':1},'first':1,'log':[" ENTRY(set, a, 1) "," ENTRY(set, b, 1) "," ENTRY(set, c, 2) "]"
     guess_check(LINES("1.0 0 'id':{'id':1}," LOG_FILE "," FRESH, "2.0 0 'id':{'id':2}," FRESH,
                       "1.0 1 'log':[" ENTRY(set, x, 2) "," ENTRY(set, y, 3) "," ENTRY(del, z, 2) "]",
-                      "2.0 1 'log':[" ENTRY(set, a, 1) "," ENTRY(set, b, 1) "," ENTRY(del, c, 2) "]"),
+                      "2.0 1 'log':[" ENTRY(set, a, 3) "," ENTRY(set, b, 2) "," ENTRY(del, c, 2) "]"),
                 LINES("join(op, v)\n", "# n is not compared"), LINES("WRITE THESE"));
+
+    /* A bug of the leader, or of a follower, overwrites each `op`. */
+#define SPOILED "'log':[" ENTRY(del, a, 1) "," ENTRY(del, b, 1) "," ENTRY(del, c, 2) "]"
+    guess_check(LINES("1.0 0 'id':{'id':1}," LOG_FILE "," FRESH, "2.0 0 'id':{'id':2}," FRESH, "1.0 1 " SPOILED),
+                LINES("join(op, v, n)\n"), LINES("not compared"));
+    guess_check(LINES("1.0 0 'id':{'id':1}," LOG_FILE "," FRESH, "2.0 0 'id':{'id':2}," FRESH, "2.0 1 " SPOILED),
+                LINES("join(op, v, n)\n"), LINES("not compared"));
 
     /* A bug overwrites the only entry. */
     guess_check(LINES("1.0 0 'id':{'id':1},'term':{'t':1}," LOG_FILE ",'first':1,'log':[" ENTRY(set, a, 1) "]",
