@@ -79,6 +79,7 @@ enum probe_check probe_word_check(enum probe_word word)
     case WORD_log:
     case WORD_last:
     case WORD_append:
+    case WORD_hands:
     case WORD_holds:
     case WORD_truncate:
     case WORD_refused:
@@ -440,6 +441,7 @@ void binding_free(struct binding *b)
         free(k);
     }
     map_free(&b->requests);
+    map_free(&b->handed);
     map_fini(&b->owners);
     map_fini(&b->campaigns);
     map_fini(&b->copies);

@@ -38,6 +38,7 @@ struct binding {
     struct map campaigns; /* the terms in which a node has stood, by cluster */
     struct map lets;      /* task and name to struct kept_value */
     struct map requests;  /* an address to its struct open_request */
+    struct map handed;    /* a life and an index to the struct raft_entry of its latest `hands` */
     struct tests *tests;
     struct borrows *borrows;    /* for `after change`; else NULL */
     struct call_samples *calls; /* if no place samples; else NULL */

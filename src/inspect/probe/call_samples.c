@@ -372,7 +372,7 @@ void call_samples_at_place(struct action *a, bool is_delivery)
     struct hit h = place_hit_make(c, a->hit, &nowhere);
     lives_sample(a->nodes, &h, LIBC_WAITS);
     /* A delivery can wait. So it need not end the change that another thread is making. */
-    if (!is_delivery && a->life->draft && a->life->term)
+    if (!is_delivery && a->life && a->life->draft && a->life->term)
         draft_settle(a->life->draft);
 }
 

@@ -93,15 +93,6 @@ static bool values_parse(struct statement *s, const char **at, struct drd_error 
                      words[s->word].most);
 }
 
-/* The replay may skip the stop at a step, so nothing there can read memory. */
-static bool step_check(const struct probe_block *b, struct drd_error *e)
-{
-    const struct statement *s = block_find(b, WORD_step);
-    if (s && (b->statements > 1 || s->condition || s->list || b->is_after || b->caller))
-        return error_set(e, DRD_EXIT_USAGE, "step must be the only line under `at FUNCTION`, without `if` or `in`");
-    return true;
-}
-
 static bool statement_parse(struct statement *s, const char *at, bool is_in_node, struct drd_error *e)
 {
     const char *names[WORDS];
@@ -321,7 +312,7 @@ static bool lines_parse(struct probe_file *f, char *text, struct drd_error *e)
         } else if (indent && block) {
             struct statement *s = ARRAY_ADD(block->statement, block->statements);
             *s = (struct statement){.line = number};
-            is_read = statement_parse(s, line + indent, block == &f->node, e) && step_check(block, e);
+            is_read = statement_parse(s, line + indent, block == &f->node, e);
         } else if (*line) {
             is_in_faults = false;
             is_in_lowers = text_starts(line, "lowers");
@@ -360,6 +351,12 @@ const struct statement *block_find(const struct probe_block *b, enum probe_word 
             return &b->statement[i];
     }
     return NULL;
+}
+
+bool block_is_plain_step(const struct probe_block *b)
+{
+    const struct statement *s = b->statements == 1 ? block_find(b, WORD_step) : NULL;
+    return s && !s->condition && !s->list && !b->is_after && !b->caller;
 }
 
 bool probe_file_has(const struct probe_file *f, enum probe_word word)

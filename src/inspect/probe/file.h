@@ -44,6 +44,7 @@
     WORD(cluster, 0, 0, false, true)                                                                                   \
     WORD(step, 0, 0, false, true)                                                                                      \
     WORD(append, 1, 1, false, true)                                                                                    \
+    WORD(hands, 2, 4, false, true)                                                                                     \
     WORD(holds, 3, 3, false, true)                                                                                     \
     WORD(truncate, 1, 1, false, true)                                                                                  \
     WORD(refused, 2, 2, false, true)                                                                                   \
@@ -161,6 +162,8 @@ struct probe_file {
 struct probe_file *probe_file_parse(const char *name, const char *text, struct drd_error *e);
 void probe_file_free(struct probe_file *f); /* accepts NULL */
 const struct statement *block_find(const struct probe_block *b, enum probe_word word);
+
+bool block_is_plain_step(const struct probe_block *b); /* It reads no memory, so the replay may skip its stop. */
 
 bool probe_file_has(const struct probe_file *f, enum probe_word word); /* under any place */
 bool probe_file_checks_messages(const struct probe_file *f);

@@ -201,7 +201,10 @@ static bool execute(struct action *a, const struct statement *s, void *context)
         a->life->is_gone = s->word == WORD_gone;
         return true;
     case WORD_deleted: action_delete(a); return true;
-    case WORD_step: /* see hit() */
+    case WORD_step:
+        if (r->read && a->nodes->now->calls)
+            call_samples_at_place(a, false);
+        return true;
     case WORD_decides:
     case WORD_watch: return true;
     case WORD_copy: return copy_execute(a, s);
@@ -291,7 +294,7 @@ bool place_execute(struct action *a, const struct bound_place *p)
         return false;
     if (p->kind == PLACE_NEW)
         return !is_dry || life_begin(a, 0, NULL, true);
-    if (a->nodes->now->calls && a->life && !is_dry)
+    if (a->nodes->now->calls && a->life && !is_dry && !block_find(p->block, WORD_step))
         call_samples_at_place(a, block_delivers(p->block));
     if (a->life && a->life->creator && !a->nodes->now->calls && !block_delivers(p->block)) {
         if (!is_handler(a, p) && is_being_set_up(a))
@@ -411,7 +414,7 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
         return call_samples_hit(n, h);
     if (tests_hit(n->now->tests, cookie, h) || ((p->caller || p->callers.count) && !is_called_from(n->now, p, h)))
         return SESSION_GO_ON;
-    if (n->now->calls && block_find(p->block, WORD_step)) {
+    if (n->now->calls && block_is_plain_step(p->block)) {
         call_samples_at_step(n, h);
         return SESSION_GO_ON;
     }

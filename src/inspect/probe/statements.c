@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "probe/binding.h"
 #include "probe/draft.h"
 #include "probe/log_end.h"
 #include "probe/origins.h"
@@ -384,6 +385,24 @@ static bool entry_fill(struct action *a, const struct statement *s, void *contex
     return action_number(a, s->value[3], &is_membership) && action_content_read(a, s->value[2], is_membership, e);
 }
 
+static uint64_t handed_key(const struct life *l, uint64_t index)
+{
+    return map_pair_key((uintptr_t)l, index);
+}
+
+/* This reports no fact, because only a sample knows the order of the node's changes. */
+static bool handed_keep(struct action *a, const struct statement *s)
+{
+    struct map *handed = &a->nodes->now->handed;
+    struct raft_entry e;
+    if (!entry_fill(a, s, &e))
+        return false;
+    free(map_remove(handed, handed_key(a->life, e.index)));
+    if (a->hit->reader->read)
+        map_put(handed, handed_key(a->life, e.index), xmemdup(&e, sizeof e));
+    return true;
+}
+
 bool action_entry_read(struct action *a, struct value element, uint64_t index, struct raft_entry *e)
 {
     const size_t outer = a->locals;
@@ -392,6 +411,9 @@ bool action_entry_read(struct action *a, struct value element, uint64_t index, s
     action_local(a, "i", value_number(a->hit->reader, &type_int, index));
     const bool is_read = node_each(a, WORD_entry, entry_fill, e);
     a->locals = outer;
+    const struct raft_entry *handed = map_get(&a->nodes->now->handed, handed_key(a->life, e->index));
+    if (handed)
+        *e = *handed;
     return is_read;
 }
 
@@ -619,6 +641,8 @@ bool action_report(struct action *a, const struct statement *s, void *context)
         return message_report(a, s);
     if (s->word == WORD_grants)
         return grant_report(a, s);
+    if (s->word == WORD_hands)
+        return handed_keep(a, s);
     if (s->word == WORD_holds)
         return holds_report(a, s);
     if (s->word == WORD_append) {

@@ -21,7 +21,7 @@
 #include "verdict/checked.h"
 
 #define FORMER_NAMES "probes_aliases" /* of the run: its fingerprints with probed facts that were replaced */
-#define UNFIT_FACT "probes_unfit_2"   /* of the run: why no file for C applied. Raise the number with those files. */
+#define UNFIT_FACT "probes_unfit_3"   /* of the run: why no file for C applied. Raise the number with those files. */
 #define WATCH_IN_VAIN                                                                                                  \
     "--watch-state found no object with a term and a vote or a log; name the fields in drd.probes (docs/own-raft.md)"
 
