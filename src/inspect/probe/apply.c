@@ -9,6 +9,7 @@
 #include "probe/origins_stored.h"
 #include "probe/process_files.h"
 #include "probe/strays.h"
+#include "probe/test_writes.h"
 #include "protocol/facts.h"
 #include "protocol/probed.h"
 #include "protocol/source_join.h"
@@ -22,10 +23,12 @@
 #define DIGEST_FACT "probes_digest"
 #define NOTES_FACT "probes_notes"
 #define UNWATCHED_FACT "probes_unwatched"
+#define WRITES_FACT "probes_test_writes" /* "sought", or "" */
 #define VENDOR "/vendor/"
 #define DIGEST_SIZE 32
 #define START_UP_EVENTS 10000 /* Unasked, DRD looks for a module only this far. Redis has loaded its own by 1,000. */
 #define FILE_QUESTION 0x70726f626500 /* for memo_key */
+#define TEST_QUESTION 0x7465737473
 
 size_t probe_files_load(const struct probe_request *r, struct probe_file *file[FILES_MOST], struct drd_error *e)
 {
@@ -229,7 +232,8 @@ bool probe_debug_information_check(const struct probe_request *r, struct drd_err
     return !probe_programs_each(r, lacks_debug_information, e, NULL);
 }
 
-bool probe_has_read_c_library(struct store *s)
+/* NULL if the run's probed facts are not from a shipped file. */
+static const struct probe_file *shipped_in_use(struct store *s)
 {
     const struct probe_file *f;
     char applied[TEXT_MAX] = "", own[TEXT_MAX] = "";
@@ -237,9 +241,27 @@ bool probe_has_read_c_library(struct store *s)
     store_fact(s, OWN_PROBES_NAME_FACT, own, sizeof own);
     for (size_t i = 0; !*own && (f = probe_file_shipped(i)) != NULL; i++) {
         if (text_is(f->name, applied))
-            return probe_file_samples_at_calls(f);
+            return f;
     }
-    return false;
+    return NULL;
+}
+
+bool probe_has_read_c_library(struct store *s)
+{
+    const struct probe_file *f = shipped_in_use(s);
+    return f && probe_file_samples_at_calls(f);
+}
+
+char *probe_text_in_use(struct store *s)
+{
+    const struct probe_file *f = shipped_in_use(s);
+    if (f)
+        return xstrdup(f->text);
+    char *text = store_fact_text(s, OWN_PROBES_FACT);
+    if (*text && store_fact(s, PROBED_FACT, NULL, 0))
+        return text;
+    free(text);
+    return NULL;
 }
 
 bool probe_has_sampled_at_calls(struct store *s)
@@ -419,6 +441,7 @@ static bool facts_store(const struct probe_request *r, struct nodes *n, bool has
                         e) &&
         derived_replace(r->store, DERIVED_NONE, NULL, 0, PROBE_LEGEND_FACT, legend, e) &&
         notes_store(r->store, NOTES_FACT, &n->notes, e) && notes_store(r->store, UNWATCHED_FACT, &n->unwatched, e) &&
+        derived_replace(r->store, DERIVED_NONE, NULL, 0, WRITES_FACT, r->is_accused ? "sought" : "", e) &&
         derived_replace(r->store, DERIVED_NONE, NULL, 0, DIGEST_FACT, digest, e);
     free(label);
     free(record);
@@ -511,7 +534,7 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
     const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, r->progress, r->sought};
     enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
     bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
-    struct nodes n = {&run, file, probe_files_load(r, file, e), .mode = mode};
+    struct nodes n = {&run, file, probe_files_load(r, file, e), .mode = mode, .is_accused = r->is_accused};
     struct origins origins = {.wanted = {.until = UINT64_MAX, .last_events = ORIGINS_SPAN}};
     for (size_t i = 0; i < r->processes; i++)
         mode[i] = r->is_read && r->is_read[i] ? PROBE_APPLIES : PROBE_ALL;
@@ -549,4 +572,32 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
     free(mode);
     free(wanted);
     return is_done;
+}
+
+static bool has_test_code(void *context, struct program *p)
+{
+    (void)context;
+    return test_writes_are_possible(p);
+}
+
+bool probe_finds_test_writes(const struct probe_request *r)
+{
+    char state[sizeof "sought"] = "";
+    if (!store_fact(r->store, WRITES_FACT, state, sizeof state) || *state)
+        return false;
+    if (!programs_ask(r, TEST_QUESTION, has_test_code, NULL, NULL))
+        return false;
+
+    struct probe_file *file[FILES_MOST];
+    const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, .progress = r->progress};
+    enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
+    struct nodes n = {&run, file, probe_files_load(r, file, NULL), .mode = mode, .is_accused = r->is_accused};
+    const bool is_read = n.files && nodes_read(&n, r->is_accused, NULL);
+    const bool has_writes = is_read && n.has_test_writes;
+    if (is_read && !has_writes)
+        derived_replace(r->store, DERIVED_NONE, NULL, 0, WRITES_FACT, "sought", NULL);
+    nodes_fini(&n);
+    probe_files_free(file);
+    free(mode);
+    return has_writes;
 }

@@ -7,6 +7,7 @@
 #include "probe/call_samples.h"
 #include "probe/senders.h"
 #include "probe/sends.h"
+#include "probe/test_writes.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -451,6 +452,7 @@ void binding_free(struct binding *b)
     borrows_destroy(b->borrows);
     senders_destroy(b->senders);
     call_samples_destroy(b->calls);
+    test_writes_destroy(b->test_writes);
     free(b->delivery);
     free(b->abandoned);
     free(b->place);

@@ -40,10 +40,11 @@ struct binding {
     struct map requests;  /* an address to its struct open_request */
     struct map handed;    /* a life and an index to the struct raft_entry of its latest `hands` */
     struct tests *tests;
-    struct borrows *borrows;    /* for `after change`; else NULL */
-    struct call_samples *calls; /* if no place samples; else NULL */
-    struct senders *senders;    /* for `delivers` in Go; else NULL */
-    struct delivery *delivery;  /* those that wait for a sample, or for the end of a select */
+    struct borrows *borrows;         /* for `after change`; else NULL */
+    struct call_samples *calls;      /* if no place samples; else NULL */
+    struct senders *senders;         /* for `delivers` in Go; else NULL */
+    struct test_writes *test_writes; /* in a process with a finding; else NULL */
+    struct delivery *delivery;       /* those that wait for a sample, or for the end of a select */
     size_t deliveries;
     struct life *abandoned; /* groups and tests that are no longer checked; an empty group stands for all */
     size_t abandonments;

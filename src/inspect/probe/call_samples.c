@@ -61,10 +61,24 @@ void call_samples_begin(struct nodes *n, struct session *s, struct program *p, c
 
 /* ---- nodes ---- */
 
+/* A test may use the struct of a node again without ending that node. */
+static bool is_initialized_again(struct action *a)
+{
+    const struct statement *s = block_find(&a->file->node, WORD_term);
+    uint64_t term;
+    return s && action_index(a, s->value[0], &term) && term <= FIRST_TERM && term < a->life->highest_term;
+}
+
 bool call_samples_birth(struct action *a, uint64_t address, struct type *type)
 {
     a->nodes->now->calls->are_words_of_step = false;
     a->life = life_owning(a->nodes->now, address);
+    if (a->life && is_initialized_again(a)) {
+        if (draft_is_open(a->life)) /* The function may have logged its first steps. */
+            draft_withdraw(a->nodes, a->life, &a->life->draft->settled);
+        a->life->is_gone = true;
+        a->life = NULL;
+    }
     return a->life || !address || life_begin(a, address, type, true);
 }
 
@@ -314,6 +328,13 @@ static bool may_queue(const struct nodes *n)
     return !n->sampled && !n->now->calls->words.is_incomplete;
 }
 
+static void words_begin(struct call_samples *c, struct reader *r)
+{
+    c->words.count = 0;
+    c->words.is_incomplete = false;
+    r->words = &c->words;
+}
+
 static void stop_sample(struct nodes *n, struct hit *h, enum libc_call call)
 {
     struct call_samples *c = n->now->calls;
@@ -321,10 +342,8 @@ static void stop_sample(struct nodes *n, struct hit *h, enum libc_call call)
     for (size_t i = 0; !c->has_hit && i < c->libc.sites.count; i++)
         tracer_queue_allow(h->machine.tracer, c->libc.sites.site[i].address);
     c->has_hit = true;
-    c->words.count = 0;
-    c->words.is_incomplete = false;
 
-    h->reader->words = &c->words;
+    words_begin(c, h->reader);
     action_init(&a, n, h);
     global_find(&a);
     lives_sample(n, h, call);
@@ -370,10 +389,22 @@ void call_samples_at_place(struct action *a, bool is_delivery)
         return;
     c->are_words_of_step = false;
     struct hit h = place_hit_make(c, a->hit, &nowhere);
+    words_begin(c, h.reader);
     lives_sample(a->nodes, &h, LIBC_WAITS);
+    h.reader->words = NULL;
     /* A delivery can wait. So it need not end the change that another thread is making. */
     if (!is_delivery && a->life && a->life->draft && a->life->term)
         draft_settle(a->life->draft);
+}
+
+bool call_samples_have_read(const struct nodes *n, uint64_t address)
+{
+    const struct read_words *words = &n->now->calls->words;
+    for (const struct hook_word *w = words->word; w < words->word + words->count; w++) {
+        if (address - w->address < sizeof w->value)
+            return true;
+    }
+    return false;
 }
 
 static bool have_words_changed(const struct read_words *words, struct reader *r)

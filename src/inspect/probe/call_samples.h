@@ -19,6 +19,7 @@ bool call_samples_birth(struct action *a, uint64_t address, struct type *type);
 void call_samples_at_place(struct action *a, bool is_delivery);
 /* `step`: samples all nodes of the process, if it has a `cluster`. The hit may be queued. */
 void call_samples_at_step(struct nodes *n, const struct hit *at);
+bool call_samples_have_read(const struct nodes *n, uint64_t address); /* at the latest call, step or place */
 
 /* call_votes.c: after the last process. Drops the votes and terms that only seem to be promises. */
 void call_votes_review(struct nodes *n);

@@ -208,8 +208,69 @@ static bool is_made_again_alone(const struct nodes *n, const struct life *l)
     return has_twin && l->is_announced;
 }
 
+/* ---- a tear-down that initializes the nodes again ---- */
+
+static bool is_blank(const struct life *l)
+{
+    return l->is_announced && !l->commit && (!l->term || (l->term == BOOTSTRAP_TERM && !l->log.entries));
+}
+
+/* Whether the fact shows no more than that its node is blank, or has ended. */
+static bool shows_blank(const struct nodes *n, const struct probed_fact *p)
+{
+    struct raft_fact f;
+    if (nodes_fact_read(n, p, RAFT_FACT_TERM, &f))
+        return f.term <= BOOTSTRAP_TERM;
+    if (nodes_fact_read(n, p, RAFT_FACT_TRUNCATE, &f) || nodes_fact_read(n, p, RAFT_FACT_COMMIT, &f))
+        return !f.index;
+    if (nodes_fact_read(n, p, RAFT_FACT_ROLE, &f))
+        return f.role == FOLLOWER;
+    if (nodes_fact_read(n, p, RAFT_FACT_VOTE, &f))
+        return !*f.peer;
+    return !p->length || nodes_fact_read(n, p, RAFT_FACT_START, &f) || nodes_fact_read(n, p, RAFT_FACT_NODE, &f) ||
+           nodes_fact_read(n, p, RAFT_FACT_CONFIGURATION, &f) || nodes_fact_read(n, p, RAFT_FACT_STOP, &f);
+}
+
+/* A test that has restarted one node may fail at once, because that node has lost its state. */
+static bool is_torn_down(const struct nodes *n, const struct life *l)
+{
+    bool has_peer = false, has_running_peer = false, was_used = l->highest_term > l->term || l->has_had_entries;
+    for (size_t i = 0; i < n->lives; i++) {
+        const struct life *other = n->life[i];
+        if (!other->is_announced || !is_peer(l, other))
+            continue;
+        was_used |= text_is(other->id, l->id) && !is_blank(other);
+        has_peer |= !text_is(other->id, l->id);
+        has_running_peer |= !other->is_gone && !is_blank(other);
+    }
+    return was_used && (l->process->status == 0 || (has_peer && !has_running_peer));
+}
+
+/* Drops the loss of the node's state, if no node of its cluster has done anything since. */
+static void tear_down_drop(struct nodes *n, struct life *l)
+{
+    struct raft_fact f;
+    size_t end = n->facts;
+    for (; end > l->born; end--) {
+        const struct probed_fact *p = &n->fact[end - 1];
+        if ((p->life == l || is_peer(l, p->life)) && !shows_blank(n, p))
+            break;
+    }
+    if (end == l->born) /* It has been blank for all of this life. */
+        l->abandoned = 1;
+    for (struct probed_fact *p = n->fact + end; p < n->fact + n->facts; p++) {
+        if (p->life == l && !nodes_fact_read(n, p, RAFT_FACT_STOP, &f))
+            p->length = 0;
+    }
+}
+
 void made_up_finish(struct nodes *n)
 {
+    for (size_t i = 0; i < n->lives; i++) {
+        const bool is_native = n->life[i]->type != NULL; /* A test in Go leaves its nodes to the collector. */
+        if (is_native && is_blank(n->life[i]) && is_torn_down(n, n->life[i]))
+            tear_down_drop(n, n->life[i]);
+    }
     for (size_t i = 0; n->applied && n->applied->is_guessed && i < n->lives; i++) {
         const struct life *l = n->life[i];
         const bool has_state = l->has_had_entries || l->replaced;

@@ -14,6 +14,7 @@
 #include "probe/statements.h"
 #include "probe/strays.h"
 #include "probe/table.h"
+#include "probe/test_writes.h"
 #include "protocol/facts.h"
 #include "store/own_probes.h"
 #include "tracer/queue.h"
@@ -405,9 +406,8 @@ static bool stop_count(struct nodes *n)
     return b->progress == before;
 }
 
-static enum session_next hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
+static enum session_next file_hit(struct nodes *n, void *cookie, struct hit *h, struct drd_error *e)
 {
-    struct nodes *n = context;
     const struct bound_place *p = cookie;
     struct action a;
     if (cookie == n->now->calls)
@@ -437,6 +437,19 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
         return SESSION_FAIL;
     }
     return n->sampled == table_add && table_has_enough(n->context) ? SESSION_LEAVE : SESSION_GO_ON;
+}
+
+static enum session_next hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
+{
+    struct nodes *n = context;
+    if (cookie == n->now->test_writes) {
+        test_writes_hit(n, h);
+        return SESSION_GO_ON;
+    }
+    const enum session_next next = file_hit(n, cookie, h, e);
+    if (n->now->test_writes)
+        test_writes_watch(n, h);
+    return next;
 }
 
 /* ---- processes ---- */
@@ -506,6 +519,8 @@ static bool begin(void *context, struct session *s, struct program *program, con
         b->senders = senders_create(program);
     if (b->calls)
         call_samples_begin(n, s, program, process);
+    if (n->is_accused && n->is_accused[process - n->run->process] && !program->go)
+        b->test_writes = test_writes_create();
     b->tests = tests_create(s, program, n->run->store, process);
     n->applied = b->file;
     return true;

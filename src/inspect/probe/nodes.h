@@ -127,7 +127,8 @@ struct nodes {
     void (*sampled)(void *context, struct action *a);
     struct origins *origins; /* gets where each fact was read */
     void *context;
-    bool may_be_resident; /* There are no callbacks, and only one process is wanted. */
+    const bool *is_accused; /* as in probe_request */
+    bool may_be_resident;   /* There are no callbacks, and only one process is wanted. */
 
     /* Results. */
     struct life **life;
@@ -137,6 +138,7 @@ struct nodes {
     struct buffer encoded;
     uint64_t requests;
     uint32_t batches, clusters;
+    bool has_test_writes;               /* see test_writes.h */
     bool has_vote_replies;              /* `grants` has seen a reply */
     const struct probe_file *applied;   /* the latest that fitted */
     const struct probe_file *tried;     /* the latest that was meant for a program */

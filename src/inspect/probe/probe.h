@@ -16,11 +16,12 @@ struct probe_request {
     const char *name, *text; /* the user's file; NULL: the shipped files */
     const bool *is_read;     /* by index of the process: adapters read its Raft messages. May be NULL. */
     void (*progress)(uint64_t done, uint64_t total);
-    bool accepts_old_go; /* before 1.18, whose arguments probes cannot read */
-    bool is_implicit;    /* The user did not ask for this replay: see replay_options. */
-    const char *sought;  /* An entry with these bytes gets them as its text, instead of its start. May be NULL. */
-    bool keeps_origins;  /* Questions may follow, so probe_apply also stores what they need: see probe/origins.h. */
-    bool omits_messages; /* Raft's messages are left to the adapters, and the state is to be joined with them. */
+    bool accepts_old_go;    /* before 1.18, whose arguments probes cannot read */
+    bool is_implicit;       /* The user did not ask for this replay: see replay_options. */
+    const char *sought;     /* An entry with these bytes gets them as its text, instead of its start. May be NULL. */
+    bool keeps_origins;     /* Questions may follow, so probe_apply also stores what they need: see probe/origins.h. */
+    bool omits_messages;    /* Raft's messages are left to the adapters, and the state is to be joined with them. */
+    const bool *is_accused; /* by index of the process: see probe_finds_test_writes. May be NULL. */
 };
 
 struct probe_summary {
@@ -53,6 +54,12 @@ void probe_text_node_type(const char *text, char *out, size_t size);
 /* Replays, and replaces the run's probed facts. If anything cannot be read, nothing is stored: half of the facts would
  * accuse innocent nodes. */
 bool probe_apply(const struct probe_request *r, struct probe_summary *summary, struct drd_error *e);
+/* Replays the accused processes, and returns whether a test sets a node's state by hand in one of them. probe_apply
+ * with the same request then ends the checks there (probe/test_writes.h). This looks only once for each probe_apply. */
+bool probe_finds_test_writes(const struct probe_request *r);
+/* The text of the file from which the run has its probed facts; to be freed. NULL if there is none, or if it was a
+ * shipped file that DRD no longer has. */
+char *probe_text_in_use(struct store *s);
 /* Whether the run's probed facts were read with another text than that of the request's file or of a shipped one, or by
  * another version of the language. */
 bool probe_is_stale(const struct probe_request *r);

@@ -17,6 +17,7 @@ struct point {
     struct site *site; /* NULL: a return address */
     bool is_after;
     void *cookie; /* NULL: a return address */
+    bool is_removed;
 };
 
 /* A call whose return is awaited. Go moves stacks, so its depth is counted from the top of the stack. */
@@ -86,10 +87,17 @@ void session_add(struct session *s, struct site *site, bool is_after, void *cook
 {
     uint8_t byte;
     if (s->loaded && !tracer_read(s->tracer, site->address, &byte, 1)) {
-        *ARRAY_ADD(s->unloaded, s->unloaded_points) = (struct point){site, is_after, cookie};
+        *ARRAY_ADD(s->unloaded, s->unloaded_points) = (struct point){site, is_after, .cookie = cookie};
         return;
     }
     point_add(s, (struct point){site, is_after, .cookie = cookie}, (struct tracer_point){.address = site->address});
+}
+
+void session_remove(struct session *s, const struct site *site)
+{
+    for (size_t i = 0; i < s->points; i++)
+        s->point[i].is_removed |= s->point[i].site == site;
+    s->has_changed = true;
 }
 
 static void unloaded_retry(struct session *s)
@@ -256,7 +264,7 @@ bool session_await_return(struct hit *h, uint32_t thread, struct site *site, voi
         return false;
 
     struct call *c = xcalloc(1, sizeof *c + site->variables * sizeof *c->argument);
-    c->point = (struct point){site, true, cookie};
+    c->point = (struct point){site, true, .cookie = cookie};
     c->depth = depth_of(h, base, c->stack);
     c->returns_to = returns_to;
     call_push(s, c, thread + 1, h);
@@ -414,6 +422,13 @@ static bool points_update(struct session *s, struct drd_error *e)
     if (!s->has_changed)
         return true;
 
+    size_t kept = 0;
+    for (size_t i = 0; i < s->points; i++) {
+        s->point[kept] = s->point[i];
+        s->place[kept] = s->place[i];
+        kept += !s->point[kept].is_removed;
+    }
+    s->points = s->places = kept;
     s->has_changed = false;
     return tracer_set_points(s->tracer, s->place, s->points, e);
 }

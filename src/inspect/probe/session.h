@@ -74,6 +74,7 @@ struct session *session_enter(const struct probe_run *run, const struct session_
 enum session_next session_step(struct session *s, const struct tracer_stop *stop);
 /* The site must last until `end`. With `is_after`, the hit comes when the function returns. */
 void session_add(struct session *s, struct site *site, bool is_after, void *cookie);
+void session_remove(struct session *s, const struct site *site); /* It has no hits after the stop at hand. */
 /* Other paths may have led to a return address before the first call did. So its visits up to the next event have the
  * number 0, unless this has added it at the beginning. */
 void session_add_return(struct session *s, uint64_t address);

@@ -355,6 +355,47 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
     return is_applied;
 }
 
+static bool has_finding(const struct raft_model *m, size_t cluster)
+{
+    for (size_t i = 0; i < m->findings; i++) {
+        if (m->finding[i].cluster == cluster)
+            return true;
+    }
+    for (size_t i = 0; i < m->breaks; i++) {
+        if (m->rule_break[i].cluster == cluster)
+            return true;
+    }
+    return false;
+}
+
+/* A finding may rest on a state that the test has set by hand. */
+static bool test_writes_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    const struct raft_model *m = c->model;
+    if ((!m->findings && !m->breaks) || !sources_use_probes(run->store))
+        return false;
+
+    bool *is_accused = xcalloc(run->processes + 1, sizeof *is_accused);
+    for (const struct raft_process *p = m->process; p < m->process + m->processes; p++) {
+        const struct store_process *recorded = store_process_find(run->process, run->processes, p->number);
+        if (recorded && p->node >= 0 && has_finding(m, m->node[p->node].cluster))
+            is_accused[recorded - run->process] = true;
+    }
+
+    struct probe_request r = request_for(c, run, wanted);
+    char *name = store_fact_text(run->store, OWN_PROBES_NAME_FACT);
+    char *text = *name ? probe_text_in_use(run->store) : NULL;
+    r.name = name;
+    r.text = text;
+    r.is_accused = is_accused;
+    const bool is_applied = probe_finds_test_writes(&r) && facts_read(c, &r);
+    progress_finish(&bar);
+    free(is_accused);
+    free(name);
+    free(text);
+    return is_applied;
+}
+
 /* Whether the probed facts are from a guess that was made because a shipped file for C did not fit. */
 static bool has_guessed_library(struct store *s, struct drd_error *misfit)
 {
@@ -428,7 +469,7 @@ bool probing_decrypt(const struct conclusion_run *run, struct drd_error *e)
 static bool probes_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
                           struct guessing *guessing)
 {
-    if (!files_extend(c, run, wanted) && !guess_extend(c, run, wanted, guessing))
+    if (!files_extend(c, run, wanted) && !guess_extend(c, run, wanted, guessing) && !test_writes_extend(c, run, wanted))
         return false;
     struct source_hint hint = c->hint;
     hint.has_probed_state = true;

@@ -369,3 +369,12 @@ bool code_is_of_test(const char *path, const char *function)
                                    text_starts(name - strlen("/tests/"), "/tests/");
     return text_starts(name, "test") || strstr(name, "_test.") || strstr(function, "::tests::") || is_in_cargo_tests;
 }
+
+bool code_tests_file(const char *path, const char *subject)
+{
+    const char *own = path; /* the part below the folders that both files share */
+    for (size_t i = 0; path[i] && path[i] == subject[i]; i++)
+        own = path[i] == '/' ? path + i : own;
+    const bool is_named = code_is_of_test(path, "") && !code_is_of_test(subject, "");
+    return is_named || strstr(own, "/test/") || strstr(own, "/tests/");
+}

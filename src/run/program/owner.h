@@ -41,6 +41,9 @@ bool function_runs_tasks(const char *function);
 bool function_is_of_test_library(const char *function);
 /* The file or the module is named as each language names its tests. */
 bool code_is_of_test(const char *path, const char *function);
+/* The file is named as a test, or is in a folder `test` or `tests`, and the same is not true of `subject`: a file of
+ * the code under test, or "". Both paths are normalized. */
+bool code_tests_file(const char *path, const char *subject);
 /* The file is of the crate that runs Rust's tests. */
 bool path_is_rust_harness(const char *path);
 /* The file is drd.h, or one that docs/marks.md has people copy. It is DRD's code, although the project has it. */

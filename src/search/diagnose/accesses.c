@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "diagnose/operand.h"
+#include "trace/operand.h"
 #include "program/owner.h"
 #include "util/alloc.h"
 #include "util/text.h"

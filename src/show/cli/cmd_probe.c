@@ -5,9 +5,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "conclude/conclude.h"
 #include "conclude/guessing.h"
 #include "guess/guess.h"
 #include "probe/probe.h"
+#include "protocol/probed.h"
 #include "protocol/state.h"
 #include "protocol/watch.h"
 #include "replay/replay.h"
@@ -242,6 +244,36 @@ static bool file_apply(struct cmd_context *c)
     return is_read;
 }
 
+static bool file_print(struct cmd_context *c)
+{
+    struct run_view v;
+    if (!run_view_open(&v, c->argc ? c->argv[0] : NULL, &c->error))
+        return false;
+    bool is_printed = watch_setting_is_carried(v.store) && watched_print(v.store);
+    if (!is_printed &&
+        conclusion_prepare(&(struct conclusion_run){v.store, v.process, .processes = v.count}, &c->error)) {
+        char *text = probe_text_in_use(v.store), *name = store_fact_text(v.store, PROBED_FACT);
+        is_printed =
+            text || error_set(&c->error, DRD_EXIT_NOTHING, "this run uses no probe file; --guess prints a guessed one");
+        if (text) {
+            fputs(text, stdout);
+            fprintf(stderr, "drd: this run uses %s\n",
+                    probed_is_guessed(v.store) ? "DRD's guess" : name);
+        }
+        free(text);
+        free(name);
+    }
+    run_view_close(&v);
+    return is_printed;
+}
+
+static bool has_probes(const struct cmd_context *c)
+{
+    const bool is_only_run =
+        c->argc == 1 && !strchr(c->argv[0], ' ') && (strstr(c->argv[0], ".drd") || *c->argv[0] == '@');
+    return c->argc && !is_only_run;
+}
+
 static bool usage_check(const struct cmd_context *c, struct drd_error *e)
 {
     const bool has_row_options =
@@ -253,8 +285,7 @@ static bool usage_check(const struct cmd_context *c, struct drd_error *e)
         return error_set(e, DRD_EXIT_USAGE, "--csv cannot be used with --json");
     if (options.limit < 0 || options.callers < 0)
         return error_set(e, DRD_EXIT_USAGE, "--%s expects a number from 0 up", options.limit < 0 ? "limit" : "callers");
-    const bool is_only_run = c->argc == 1 && !strchr(c->argv[0], ' ') && strstr(c->argv[0], ".drd");
-    return (c->argc && !is_only_run) ||
+    return has_probes(c) || !has_row_options ||
            error_set(e, DRD_EXIT_USAGE, "expected a probe, such as 'raft.go:812 r.currentTerm'");
 }
 
@@ -262,7 +293,11 @@ static int run_probe(struct cmd_context *c)
 {
     if (!usage_check(c, &c->error))
         return cmd_failed(c);
-    const bool is_done = options.file || options.guess ? file_apply(c) : print_statements(c);
+    bool is_done;
+    if (options.file || options.guess)
+        is_done = file_apply(c);
+    else
+        is_done = has_probes(c) ? print_statements(c) : file_print(c);
     return is_done ? DRD_EXIT_OK : cmd_failed(c);
 }
 
@@ -279,6 +314,7 @@ const struct drd_command cmd_probe = {
             "  drd probe 'raft.go:812 r.currentTerm, args.Term if args.Term < r.currentTerm'\n"
             "  drd probe 'after (*Raft).persistVote term, candidate, result'\n"
             "\n"
+            "Without a probe, prints the probe file with which DRD reads the run's nodes.\n"
             "Needs Go, or C, C++ or Rust with debug information, on x86-64.\n",
     .run = run_probe,
 };

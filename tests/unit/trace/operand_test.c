@@ -1,5 +1,5 @@
 /* The memory operands of x86-64 instructions, as the GNU assembler encodes them. */
-#include "diagnose/operand.h"
+#include "trace/operand.h"
 
 #include "lib/check.h"
 

@@ -1,5 +1,5 @@
 /* See the opcode maps in appendix A of Intel's Software Developer's Manual, volume 2. */
-#include "diagnose/operand.h"
+#include "trace/operand.h"
 
 struct form {
     unsigned size; /* 0: no memory operand */
@@ -67,6 +67,24 @@ static struct form two_byte_form(unsigned opcode, const struct operands *o)
     }
 }
 
+static bool is_update(unsigned opcode, const struct operands *o)
+{
+    enum { COMPARE = 7 }; /* of the eight arithmetic operations */
+    switch (opcode) {
+    case 0x00 ... 0x3f: return (opcode & 7) < 2 && opcode >> 3 != COMPARE;
+    case 0x80 ... 0x83: return o->operation != COMPARE;
+    case 0x86:
+    case 0x87:
+    case 0xfe:
+    case 0xff:
+    case SECOND_MAP + 0xb0:
+    case SECOND_MAP + 0xb1:
+    case SECOND_MAP + 0xc0:
+    case SECOND_MAP + 0xc1: return true;
+    default: return false;
+    }
+}
+
 bool operand_find(const uint8_t code[OPERAND_CODE], const uint64_t registers[X86_REGISTERS], struct operand *out)
 {
     const struct instruction i = instruction_read(code);
@@ -75,6 +93,7 @@ bool operand_find(const uint8_t code[OPERAND_CODE], const uint64_t registers[X86
     if (!form.size || o.kind != RM_MEMORY)
         return false;
 
-    *out = (struct operand){operands_address(&o, registers), form.size, form.is_store};
+    *out = (struct operand){operands_address(&o, registers), form.size, form.is_store,
+                            form.is_store || is_update(i.opcode, &o)};
     return true;
 }

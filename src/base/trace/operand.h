@@ -1,6 +1,6 @@
 /* The memory that an x86-64 instruction accesses. */
-#ifndef DRD_DIAGNOSE_OPERAND_H
-#define DRD_DIAGNOSE_OPERAND_H
+#ifndef DRD_TRACE_OPERAND_H
+#define DRD_TRACE_OPERAND_H
 
 #include "trace/instruction.h"
 
@@ -8,8 +8,9 @@
 
 struct operand {
     uint64_t address;
-    unsigned size; /* 1 to 16 */
-    bool is_store; /* the instruction does not read it */
+    unsigned size;   /* 1 to 16 */
+    bool is_store;   /* the instruction does not read it */
+    bool is_written; /* by a store, an exchange, or arithmetic such as `x += 1` */
 };
 
 /* `registers` are in DWARF's order, with the instruction's address last. False if the instruction has no memory
