@@ -79,6 +79,7 @@ enum probe_check probe_word_check(enum probe_word word)
     case WORD_log:
     case WORD_last:
     case WORD_append:
+    case WORD_loads:
     case WORD_holds:
     case WORD_truncate:
     case WORD_refused:

@@ -4,6 +4,7 @@
 
 #include "probe/deliveries.h"
 #include "probe/draft.h"
+#include "probe/founders.h"
 #include "probe/libc_calls.h"
 #include "probe/origins.h"
 #include "probe/statements.h"
@@ -12,7 +13,6 @@
 #include "util/text.h"
 #include "values/read_words.h"
 
-#define FIRST_TERM 1
 #define IDLE_SLEEPS 8 /* A logger that sleeps may write several lines between two steps of a change. */
 
 struct call_samples {
@@ -194,30 +194,31 @@ static void writers_release(struct action *a, enum libc_call call)
     }
 }
 
-/* A server may start as a cluster of one, and give that up when another cluster adds it. If its answer to that is its
- * first send, then its term and its commits are no part of any cluster's history. Nodes that share a process need no
- * sends, and a node with a later vote or entry has had messages that are no sends, as through a pipe. */
-static bool has_left_own_cluster(const struct nodes *n, const struct life *l)
+static bool shares_process(const struct nodes *n)
 {
-    if (l->led != FIRST_TERM || l->role == LEADER || l->sent_facts)
-        return false;
-    const bool has_later_entry = l->log.entries && l->log.entry[l->log.entries - 1].term > FIRST_TERM;
-    return n->lives == n->now->calls->first_life + 1 && l->vote_term <= FIRST_TERM && !has_later_entry;
+    return n->lives > n->now->calls->first_life + 1;
 }
 
-/* Drops all that the node has reported, so that its next sample is its first. */
-static void life_forget(struct nodes *n, struct life *l)
+static bool has_left_own_cluster(const struct nodes *n, const struct life *l)
 {
-    for (size_t i = l->born; i < n->facts; i++) {
-        if (n->fact[i].life == l)
-            n->fact[i].length = 0;
-    }
-    const struct life fresh = {l->process,      l->address,        .type = l->type,       .test = l->test,
-                               .made = l->made, .maker = l->maker, .waiting = l->waiting, .draft = l->draft};
-    draft_settle(l->draft);
-    l->draft->is_identified = false;
-    life_fini(l);
-    *l = fresh;
+    return shares_process(n) ? founder_has_joined(l, n->now->file) : founder_has_left_unheard(l);
+}
+
+/* Returns false if the node's new first sample cannot be read. */
+static bool own_cluster_forget(struct action *a, enum libc_call call)
+{
+    struct nodes *n = a->nodes;
+    struct life *l = a->life;
+    founder_see(l, call >= LIBC_SLEEPS);
+    const bool is_due = call == LIBC_SENDS || shares_process(n);
+    if (!is_due || !has_left_own_cluster(n, l) || tracer_hit_was_queued(a->hit->machine.tracer))
+        return true;
+
+    if (shares_process(n) && !l->members)
+        nodes_note(n, "term 1 of each node that led it without another node's vote, and then stepped down: DRD takes "
+                      "that for a cluster of one; `members` in the probe file would show it");
+    founder_forget(n, l);
+    return sample_take(a);
 }
 
 /* These facts are no part of the sample, and cannot be withdrawn. */
@@ -246,11 +247,8 @@ static void life_sample(struct action *a, enum libc_call call)
         return;
     }
 
-    if (call == LIBC_SENDS && has_left_own_cluster(n, l) && !tracer_hit_was_queued(a->hit->machine.tracer)) {
-        life_forget(n, l);
-        if (!sample_take(a))
-            return;
-    }
+    if (!own_cluster_forget(a, call))
+        return;
 
     d->failures = 0;
     if (l->is_gone)
@@ -298,7 +296,7 @@ static void lives_sample(struct nodes *n, struct hit *h, enum libc_call call)
  * unless the file knows the test's cluster and its steps. */
 static bool is_test_of_library(const struct nodes *n)
 {
-    return n->now->file->is_shipped && n->lives > n->now->calls->first_life + 1 && !n->now->cluster;
+    return n->now->file->is_shipped && shares_process(n) && !n->now->cluster;
 }
 
 /* Whether a further hit needs the memory only to see if it has changed. */

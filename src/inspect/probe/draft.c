@@ -85,6 +85,9 @@ void draft_withdraw(struct nodes *n, struct life *l, struct life_mark *mark)
     *l = mark->life;
     l->peer = now.peer;
     l->peers = now.peers;
+    l->has_supporter = now.has_supporter;
+    l->loaded = now.loaded;
+    l->loads = now.loads;
     l->log.entry = now.log.entry;
     l->log.room = now.log.room;
     l->abandoned = now.abandoned;

@@ -44,6 +44,7 @@
     WORD(cluster, 0, 0, false, true)                                                                                   \
     WORD(step, 0, 0, false, true)                                                                                      \
     WORD(append, 1, 1, false, true)                                                                                    \
+    WORD(loads, 2, 4, false, true)                                                                                     \
     WORD(holds, 3, 3, false, true)                                                                                     \
     WORD(truncate, 1, 1, false, true)                                                                                  \
     WORD(refused, 2, 2, false, true)                                                                                   \

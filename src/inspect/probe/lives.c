@@ -169,6 +169,7 @@ void life_fini(struct life *l)
 {
     free(l->members);
     free(l->log.entry);
+    free(l->loaded);
     free(l->raw_log.data);
     free(l->peer);
 }

@@ -291,6 +291,8 @@ bool place_execute(struct action *a, const struct bound_place *p)
         return false;
     if (p->kind == PLACE_NEW)
         return !is_dry || life_begin(a, 0, NULL, true);
+    if (block_find(p->block, WORD_loads)) /* The node is still starting, so it is too early for a sample. */
+        return statements_execute(a, p->block);
     if (a->nodes->now->calls && a->life && !is_dry)
         call_samples_at_place(a, block_delivers(p->block));
     if (a->life && a->life->creator && !a->nodes->now->calls && !block_delivers(p->block)) {

@@ -27,6 +27,8 @@ struct life {
     bool has_successor;
     bool has_started_bare; /* Its first sample shows no more than a new node has after one message. */
     bool has_had_entries;
+    bool has_company;   /* It was seen in a cluster with other nodes: see founders.h. */
+    bool has_supporter; /* Another node of its process has voted for it. */
     bool is_announced, is_gone;
     bool may_return;  /* A guessed `gone if` has ended it. The program may start the same struct again. */
     bool is_stopped;  /* It has begun to shut down. */
@@ -45,6 +47,8 @@ struct life {
     bool had_leader_value, had_candidate_value;
     char *members;
     struct sample_log log;
+    struct raft_entry *loaded; /* by `loads`, for its first sample */
+    size_t loads;
     struct buffer raw_log; /* the bytes of `log` at the last sample */
     uint64_t raw_first, raw_count;
     uint64_t end_term;        /* the latest term for which it has a RAFT_FACT_LOG_END */

@@ -575,7 +575,11 @@ static bool changes_report(struct action *a, struct sample *now)
     const bool has_committed = now->commit > l->commit && now->commit <= INT64_MAX;
     if (a->is_at_call && has_committed && !node_each(a, WORD_snapshot, discarded_commit_report, now))
         return false;
-    if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, now))
+    if (!node_each(a, WORD_snapshot, action_report, NULL))
+        return false;
+    for (size_t i = 0; is_first && i < l->loads; i++)
+        action_append(a, &l->loaded[i]);
+    if (!node_each(a, WORD_log, log_sample, now))
         return false;
     if (!now->has_list && block_find(&a->file->node, WORD_log)) /* The list is empty, so it shows no index. */
         unseen_snapshot_report(a, now, now->commit);

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "probe/draft.h"
+#include "probe/founders.h"
 #include "probe/log_end.h"
 #include "probe/origins.h"
 #include "probe/statements.h"
@@ -200,6 +201,13 @@ static void encode(struct action *a, struct raft_fact f)
         origins_fact_add(n->origins, a, &f);
 }
 
+static unsigned node_flags(const struct action *a)
+{
+    const struct statement *snapshot = block_find(&a->file->node, WORD_snapshot);
+    const bool reads_snapshots = snapshot && snapshot->value[1] && block_find(&a->file->node, WORD_log);
+    return a->file->dialect | (reads_snapshots && !a->file->is_guessed ? PROBED_READS_SNAPSHOTS : 0);
+}
+
 void action_fact(struct action *a, struct raft_fact f)
 {
     struct life *l = a->life;
@@ -218,7 +226,7 @@ void action_fact(struct action *a, struct raft_fact f)
     if (!l->is_announced && a->mode == PROBE_ALL) {
         l->born = a->nodes->facts;
         encode(a, (struct raft_fact){.kind = RAFT_FACT_START, .text = ""});
-        encode(a, (struct raft_fact){.kind = RAFT_FACT_NODE, .index = a->file->dialect});
+        encode(a, (struct raft_fact){.kind = RAFT_FACT_NODE, .index = node_flags(a)});
     }
     const bool is_campaign = f.kind == RAFT_FACT_TERM || (f.kind == RAFT_FACT_VOTE && text_is(f.peer, l->id)) ||
                              (f.kind == RAFT_FACT_ROLE && f.role == CANDIDATE);
@@ -288,6 +296,8 @@ void action_vote(struct action *a, const char *candidate, uint64_t term)
     l->vote_term = term;
     l->stood = text_is(candidate, l->id) ? term : l->stood;
     l->first_vote = l->first_vote ? l->first_vote : a->nodes->facts + 1;
+    if (a->is_at_call)
+        founder_vote_see(a, candidate);
     action_fact(a, vote_fact(candidate, term));
 }
 
@@ -403,6 +413,17 @@ void action_append(struct action *a, const struct raft_entry *e)
 void action_holds(struct action *a, uint64_t index, uint64_t term)
 {
     action_append(a, &(struct raft_entry){index, term, .type = '?'});
+}
+
+static bool load_keep(struct action *a, const struct statement *s)
+{
+    struct life *l = a->life;
+    struct raft_entry e;
+    if (!entry_fill(a, s, &e))
+        return false;
+    if (a->hit->reader->read && !l->first_term)
+        *ARRAY_ADD(l->loaded, l->loads) = e;
+    return true;
 }
 
 /* Entries of which only the term is known. */
@@ -619,6 +640,8 @@ bool action_report(struct action *a, const struct statement *s, void *context)
         return message_report(a, s);
     if (s->word == WORD_grants)
         return grant_report(a, s);
+    if (s->word == WORD_loads)
+        return load_keep(a, s);
     if (s->word == WORD_holds)
         return holds_report(a, s);
     if (s->word == WORD_append) {

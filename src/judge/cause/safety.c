@@ -105,12 +105,29 @@ static void gap_unfounded(struct verdict *v)
                         grade_doubt(raft_break_doubts(m, m->unfounded), doubt));
 }
 
-/* A node whose committed entries are not known to the end: what it committed there was not compared. */
+static void gap_holes(struct verdict *v, const struct raft_node *n)
+{
+    const struct raft_holes *h = &n->holes;
+    if (h->count == 1)
+        verdict_cluster_gap_add(v, n->cluster, GAP_LOG_HOLES, "the entry that %s committed at index %lu was not read",
+                                n->name, (unsigned long)h->first);
+    else
+        verdict_cluster_gap_add(v, n->cluster, GAP_LOG_HOLES,
+                                "%lu entries that %s committed were not read, from index %lu to %lu",
+                                (unsigned long)h->count, n->name, (unsigned long)h->first, (unsigned long)h->last);
+}
+
+/* Committed entries that are not known were not compared. */
 static void gap_node(struct verdict *v, const struct raft_node *n, bool is_live)
 {
     if (!n->complete && !is_live)
         verdict_cluster_gap_add(v, n->cluster, GAP_NODE_ENDS_EARLY, "the recording of %s ends early", n->name);
-    if (n->commit > n->last)
+    if (n->own_log && n->holes.count)
+        gap_holes(v, n);
+    if (n->commit && !n->last)
+        verdict_cluster_gap_add(v, n->cluster, GAP_LOG_ENDS_EARLY, "%s committed up to index %lu; its log was not read",
+                                n->name, (unsigned long)n->commit);
+    else if (n->commit > n->last)
         verdict_cluster_gap_add(v, n->cluster, GAP_LOG_ENDS_EARLY,
                                 "%s committed up to index %lu; its log is known up to %lu only", n->name,
                                 (unsigned long)n->commit, (unsigned long)n->last);

@@ -387,6 +387,7 @@ static void log_trim(struct step *s)
     uint64_t keep = n->commit < n->last ? n->commit : n->last, tail = s->model->tail;
     if (keep <= n->base || keep - n->base < 2 * tail)
         return;
+    holes_count(n);
     struct trim t = {s->model, n->cluster, keep - tail};
     pages_drop(&n->log, page_trimmed, &t);
     n->base = t.base;
@@ -440,6 +441,7 @@ void log_snapshot(struct step *s, uint64_t index, uint64_t term, enum raft_how h
         n->compacted = index;
     if (!v || index <= n->snapshot)
         return;
+    holes_count(n);
     if (index >= n->base) {
         /* InstallSnapshot, receiver 6 and 7 (Figure 13): what follows stays only if the entry at `index` has the same
          * term. Where that is not known, what follows is not known either. */

@@ -182,9 +182,13 @@ static void slot_restart(void *context, uint64_t index, void *cell)
  * inferred may be or not. */
 static void node_restart(struct raft_node *n)
 {
+    holes_count(n);
+    kept_restart(n);
     pages_keep(&n->former, n->base, UINT64_MAX);
     n->last = n->base;
     pages_each(&n->log, slot_restart, n);
+    if (n->kept.last <= n->last)
+        n->kept.last = 0;
     n->commit = n->applied = n->commit_term = 0;
     n->role = 0;
     n->role_term = 0;
@@ -207,7 +211,7 @@ static void node_renew(struct raft_node *n)
     log_restart(n, 0);
     pages_fini(&n->former);
     pages_init(&n->former, sizeof(uint64_t));
-    n->snapshot = n->compacted = n->vote_term = 0;
+    n->snapshot = n->compacted = n->vote_term = n->kept.last = 0;
     *n->vote = '\0';
     n->is_retired = false;
 }
@@ -550,6 +554,7 @@ static void step_take(struct step *s)
 {
     entry_rematch(s);
     rules_before(s);
+    kept_step(s);
     if (s->fact->again)
         step_again(s);
     else if (fact_handlers[s->fact->kind])
@@ -657,6 +662,8 @@ void raft_model_finish(struct raft_model *m)
         for (size_t t = 0; t < m->cluster[i].terms; t++)
             term_finish(m, i, &m->cluster[i].term[t]);
     }
+    for (size_t i = 0; i < m->nodes; i++)
+        holes_count(&m->node[i]);
     raft_identity_finish(m);
     raft_names_check(m);
     guessed_roles_check(m);

@@ -18,6 +18,7 @@
 #include "raft/book.h"
 #include "raft/dialect.h"
 #include "raft/groups.h"
+#include "raft/kept.h"
 #include "raft/pages.h"
 #include "raft/relays.h"
 #include "raft/settled.h"
@@ -125,6 +126,8 @@ struct raft_node {
     uint64_t compacted;        /* the highest that a snapshot ever stood for, whatever the log file begins with now */
     struct pages log;          /* of struct raft_slot */
     struct pages former;       /* of uint64_t: the terms of the entries that only marks showed before a restart */
+    struct raft_kept kept;
+    struct raft_holes holes;
     struct raft_pending *pending;
     size_t pending_count;
     struct raft_answers answers;
@@ -298,6 +301,8 @@ size_t raft_model_revisit(const struct raft_model *m, struct raft_keep keep[RAFT
 
 /* The entry a node holds at an index; NULL if that is not known. */
 struct raft_slot *raft_node_slot(struct raft_node *n, uint64_t index);
+/* The term of the entry that the node last stated at this index in an earlier life; 0: none. */
+uint64_t node_former_term(struct raft_node *n, uint64_t index);
 /* Whether the node was seen to hold the entry now. Otherwise that is inferred. */
 bool raft_slot_is_seen(const struct raft_node *n, const struct raft_slot *slot);
 /* Whether the entry's leader has sent it, but has not yet shown it in its state. */

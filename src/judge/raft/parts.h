@@ -37,8 +37,6 @@ void log_put(struct step *s, struct raft_variant *v, enum raft_how how, bool exa
 void slot_synced(struct step *s, struct raft_slot *slot);
 /* Whether the fact at hand writes the slot's index a second time, to a file in which that deletes all later entries. */
 bool slot_is_written_again(const struct step *s, const struct raft_slot *slot);
-/* The term of the entry that the node last stated at this index in an earlier life; 0: none. */
-uint64_t node_former_term(struct raft_node *n, uint64_t index);
 void log_cut(struct raft_node *n, uint64_t last); /* nothing after `last` remains */
 void log_restart(struct raft_node *n, uint64_t base); /* forget all; what comes begins after `base` */
 /* Something unseen may have changed the log for the leader of `term`. Forgets the inferred entries that this may have replaced. */

@@ -255,6 +255,8 @@ static void see_state(const struct sight *s)
     state->is_seen = true;
     state->term = s->node->term;
     state->last = entry_at(s->node, s->node->last);
+    const uint64_t kept = s->node->kept.last > s->node->last ? s->node->kept.last : 0;
+    state->kept = (struct stall_entry){kept, node_former_term(s->node, kept)};
     memcpy(state->id, s->node->id, sizeof state->id);
     see_members(s);
     see_sync(s);

@@ -87,6 +87,7 @@ struct stall_node {
     char id[RAFT_NODE_NAME];
     uint64_t term;
     struct stall_entry last;
+    struct stall_entry kept;        /* the last entry before its restart, if it has not shown that much since */
     struct stall_entry written;     /* the last entry in its files; the model drops it if a snapshot replaces the log */
     bool syncs;                     /* it was seen to sync a file in this incarnation */
     struct flow_at unsynced;        /* its first write of an entry since its last sync; time 0: there is none */

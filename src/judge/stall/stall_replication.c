@@ -98,12 +98,13 @@ static enum raft_class add_unseen_lag(const struct stall_inquiry *q, const struc
     const struct stall_node *state = stall_evidence_node(q->evidence, m->node);
     const struct stall_node *leader = stall_evidence_node(q->evidence, q->stall->period.reign.leader);
     const uint64_t wanted = q->stall->period.index ? q->stall->period.index : leader->last.index;
-    const bool lacks_entries = state->last.index < wanted || state->last.term < leader->last.term;
+    const struct stall_entry *end = state->kept.index ? &state->kept : &state->last;
+    const bool lacks_entries = end->index < wanted || end->term < leader->last.term;
     if (m->node < 0 || !lacks_entries)
         return RAFT_T00;
 
     stall_add(q, REASON_LOG_ENDS, .at = state->snapshots.last, .node = m->name, .index = state->last.index,
-              .term = state->last.term, .other_term = state->term);
+              .term = state->last.term, .other_index = state->kept.index, .other_term = state->term);
     if (state->snapshots.count >= STALL_REPEATS) {
         stall_add_more(q, REASON_SNAPSHOTS_STORED, .count = state->snapshots.count);
         return RAFT_L15;

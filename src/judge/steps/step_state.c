@@ -84,7 +84,8 @@ static unsigned election_update(struct step_life *life, const struct raft_node *
 static unsigned log_update(struct step_state *s, struct raft_node *n, const struct raft_fact *f)
 {
     const struct raft_slot *slot = raft_node_slot(n, n->last);
-    if (!s->last && slot && slot->earlier) /* The model expects this log after a restart, but the files may be gone. */
+    /* The model expects this log after a restart, but the files may be gone. */
+    if (!s->last && slot && slot->earlier && !n->kept.last)
         return 0;
 
     const uint64_t last_term = slot ? slot->variant->term : 0;
@@ -92,7 +93,8 @@ static unsigned log_update(struct step_state *s, struct raft_node *n, const stru
     const bool is_refusal =
         f->kind == RAFT_FACT_SENT && f->message->type == RAFT_APPEND_ENTRIES_RESULT && !f->message->success;
     /* A refusal deletes nothing. It shows that an inferred entry was not there. */
-    const bool is_cut = !is_refusal && (n->last < s->last || (n->last == s->last && has_other_term));
+    const bool is_shorter = !is_refusal && (n->last < s->last || (n->last == s->last && has_other_term));
+    const bool is_cut = is_shorter || n->kept.is_replaced;
     const bool may_append = f->kind == RAFT_FACT_APPEND || f->kind == RAFT_FACT_SENT;
     unsigned changes = is_cut ? STEP_CHANGE(RAFT_VIEW_TRUNCATE) : 0;
     if (may_append && (is_cut || n->last > s->last))
