@@ -543,6 +543,16 @@ static void leader_end_report(struct action *a, const struct sample *now)
     action_fact(a, (struct raft_fact){.kind = RAFT_FACT_LOG_END, .term = l->term, .index = last});
 }
 
+/* The loaded entries follow the snapshot, and precede all that the node has done since. */
+static bool loads_report(struct action *a)
+{
+    if (!node_each(a, WORD_snapshot, action_report, NULL))
+        return false;
+    for (size_t i = 0; i < a->life->loads; i++)
+        action_append(a, &a->life->loaded[i]);
+    return true;
+}
+
 /* In the order in which the changes can have happened. */
 static bool changes_report(struct action *a, struct sample *now)
 {
@@ -562,6 +572,8 @@ static bool changes_report(struct action *a, struct sample *now)
         action_fact(a, (struct raft_fact){.kind = RAFT_FACT_TERM, .term = now->term});
     if (!l->is_announced && a->mode == PROBE_ALL)
         action_fact(a, (struct raft_fact){.kind = RAFT_FACT_TERM, .term = 0});
+    if (is_first && l->loads && !loads_report(a))
+        return false;
     if (has_vote)
         action_vote(a, now->vote, now->vote_term ? now->vote_term : now->term);
     else if (!*now->vote && block_find(&a->file->node, WORD_vote))
@@ -575,11 +587,7 @@ static bool changes_report(struct action *a, struct sample *now)
     const bool has_committed = now->commit > l->commit && now->commit <= INT64_MAX;
     if (a->is_at_call && has_committed && !node_each(a, WORD_snapshot, discarded_commit_report, now))
         return false;
-    if (!node_each(a, WORD_snapshot, action_report, NULL))
-        return false;
-    for (size_t i = 0; is_first && i < l->loads; i++)
-        action_append(a, &l->loaded[i]);
-    if (!node_each(a, WORD_log, log_sample, now))
+    if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, now))
         return false;
     if (!now->has_list && block_find(&a->file->node, WORD_log)) /* The list is empty, so it shows no index. */
         unseen_snapshot_report(a, now, now->commit);

@@ -109,11 +109,13 @@ static void gap_holes(struct verdict *v, const struct raft_node *n)
 {
     const struct raft_holes *h = &n->holes;
     if (h->count == 1)
-        verdict_cluster_gap_add(v, n->cluster, GAP_LOG_HOLES, "the entry that %s committed at index %lu was not read",
+        verdict_cluster_gap_add(v, n->cluster, GAP_LOG_HOLES,
+                                "the entry that %s committed at index %lu is not known, so it was not compared",
                                 n->name, (unsigned long)h->first);
     else
         verdict_cluster_gap_add(v, n->cluster, GAP_LOG_HOLES,
-                                "%lu entries that %s committed were not read, from index %lu to %lu",
+                                "%lu entries that %s committed at indexes %lu to %lu are not known, so they were not "
+                                "compared",
                                 (unsigned long)h->count, n->name, (unsigned long)h->first, (unsigned long)h->last);
 }
 

@@ -71,9 +71,10 @@ static void append_see(struct step *s, const struct raft_entry *e)
         return;
     const uint64_t had = e->index <= n->kept.last ? node_former_term(n, e->index) : 0;
     entries_return(s, e->index - 1);
-    n->kept.is_replaced = had && had != e->term;
-    if (n->kept.is_replaced)
-        n->kept.last = e->index - 1;
+    if (!had || had == e->term)
+        return;
+    n->kept.last = e->index - 1;
+    n->kept.is_replaced = s->fact->sequence != n->kept.first_step; /* Otherwise it may have lost the entry. */
 }
 
 void kept_step(struct step *s)

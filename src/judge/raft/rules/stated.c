@@ -289,6 +289,8 @@ static void check_append(struct step *s, struct each *all)
                    say_subject(s->node->name), say_index(e->index), say_node(leader->name), say_term(e->term));
         if (b)
             break_reason(b, &other->witness, "has a different entry at index {} in its log", say_index(e->index));
+        if (!s->node->book.exchanges)
+            break_or(b, RAFT_T13, "only the messages would show whether the leader sent that entry");
         return;
     }
 }
