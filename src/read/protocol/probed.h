@@ -32,7 +32,7 @@
 #define PROBED_FLAG_NUMBER(name) PROBED_FLAG_##name,
 enum probed_flag { PROBED_DIALECT_FLAGS(PROBED_FLAG_NUMBER) };
 #define PROBED_DIALECT_STATED (1u << 31)
-#define PROBED_READS_SNAPSHOTS (1u << 30) /* Each sample has the snapshot's index and term, and nobody guessed them. */
+#define PROBED_READS_SNAPSHOTS (1u << 30) /* Each sample has the snapshot's index and term, and no guess. */
 
 /* The channel of a record. A fact's `position` is the version of its encoding. */
 enum probed_channel {
