@@ -7,6 +7,7 @@
 #include "util/alloc.h"
 #include "why/messages.h"
 #include "why/not.h"
+#include "why/trail.h"
 
 #define START_EVENTS 15000 /* as far as drd why looks back */
 #define OF_INPUT FIELD_BIT(ANCHOR_FIELDS)
@@ -249,6 +250,79 @@ struct rule_place native_step_place(struct why_start *start, const struct fact_a
     test = test ?: test_find(g, node, h, ANCHOR_TERM, false);
     const struct decider d = decider_find(g, node, field, test, premise_of(broken, field));
     struct rule_place place = place_at(start, test, &d);
+    place.kind = PLACE_OF_TEST;
+    return place;
+}
+
+/* ---- a conflict without messages ---- */
+
+/* Keyed by the addresses at which samples have read the terms of the node's entries. */
+static struct map entry_terms_list(const struct why_graph *g, int node)
+{
+    const struct fact_anchor *all;
+    struct map terms = {0};
+    for (size_t i = 0, count = anchors_list(g, &all); i < count; i++) {
+        const bool is_entry = all[i].node == node && all[i].kind == RAFT_FACT_APPEND && all[i].origin;
+        const uint64_t address = is_entry ? state_entry_term(g, all[i].origin) : 0;
+        if (address)
+            map_put(&terms, address, (void *)g);
+    }
+    return terms;
+}
+
+enum term_source { TERM_GIVEN, TERM_OF_ENTRY, TERM_OTHER };
+
+/* The log may have moved since its sample, so this follows the copies. It ends at the node's first field: a leader's
+ * entry has been a copy of that leader's term. */
+static enum term_source term_source_of(const struct why_graph *g, const struct origin *node, const struct map *terms,
+                                       uint32_t label)
+{
+    const uint32_t source = value_source(g->graph, label, false);
+    for (uint32_t op = LABEL_OP(label); op; op = op == source ? 0 : LABEL_OP(g->graph->op[op].input[0])) {
+        const struct op *o = &g->graph->op[op];
+        if (o->flags & (OP_LOADS | OP_STORES) && map_get(terms, o->address))
+            return TERM_OF_ENTRY;
+        if (state_accessed(g, node, op))
+            return TERM_OTHER;
+    }
+    return LABEL_OP(label) ? TERM_GIVEN : TERM_OTHER;
+}
+
+static bool finds_conflict(const struct why_graph *g, const struct origin *node, const struct map *terms, uint32_t op)
+{
+    const struct op *test = graph_op(g->graph, g->graph->op[op].input[0]);
+    if (g->graph->op[op].kind != OP_BRANCH || test->kind != OP_COMPARE || test->value == test->other)
+        return false;
+    const enum term_source left = term_source_of(g, node, terms, test->input[0]);
+    const enum term_source right = term_source_of(g, node, terms, test->input[1]);
+    return left != right && left != TERM_OTHER && right != TERM_OTHER && op_decides(g, op);
+}
+
+/* The first such test counts: later ones concern the entries behind the conflict, or are the container's. Earlier steps
+ * may have rejected the conflict, as they should. Between two steps the node reads its input, or another node runs. */
+struct rule_place native_conflict_place(struct why_start *start, const struct fact_anchor *f, uint32_t write)
+{
+    struct why_graph *g = start->graph;
+    const struct origin *node = state_origin(g, f);
+    struct map terms = entry_terms_list(g, f->node);
+    uint32_t test = 0;
+    const uint32_t end = decider_user(g, node, state_field(f->kind), write).op;
+    for (uint32_t op = end; op && end - op < STEP_OPS && g->graph->op[op].kind != OP_INPUT; op--) {
+        const int owner = anchors_node_of(g, op);
+        if (owner >= 0 && owner != f->node)
+            break;
+        if (finds_conflict(g, node, &terms, op))
+            test = op;
+    }
+    map_fini(&terms);
+    if (!test)
+        return (struct rule_place){0};
+
+    struct calls calls;
+    calls_at(g->graph, test, &calls);
+    if (!calls.depth)
+        return (struct rule_place){0};
+    struct rule_place place = place_at(start, test, &(struct decider){.at = calls.level[calls.depth - 1]});
     place.kind = PLACE_OF_TEST;
     return place;
 }

@@ -22,6 +22,9 @@ struct rule_place native_write_place(struct why_start *start, const struct fact_
 /* No fact shows a change of the field. The place is where the fact's step changed or tested it. */
 struct rule_place native_step_place(struct why_start *start, const struct fact_anchor *f, enum anchor_field field,
                                     enum raft_class broken);
+/* The node has kept an entry that conflicts with its leader's, and no message shows the step. The place is where that
+ * step, before its write, found the term of an entry different from a given term. */
+struct rule_place native_conflict_place(struct why_start *start, const struct fact_anchor *f, uint32_t write);
 /* The process `restarted` lacks a sampled change. `start` may move to its graph. */
 struct rule_place native_loss_place(struct why_start *start, const struct fact_anchor *lost, uint32_t restarted);
 /* Where a field of a sent message got its value. */

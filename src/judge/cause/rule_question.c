@@ -270,8 +270,14 @@ static uint32_t native_change(struct why_graph *g, const struct fact_anchor *f)
     return is_made ? op : 0;
 }
 
+/* Samples cannot tell which of its two tests for a conflict a follower got wrong, so such a break has two classes. */
+static bool may_have_kept_conflict(const struct raft_break *b)
+{
+    return b->other == RAFT_T10 || (b->class == RAFT_T10 && b->other == RAFT_T17);
+}
+
 static struct rule_place native_place(struct why_start *out, const struct fact_anchor *f, struct wrong_field wrong,
-                                      uint64_t index)
+                                      const struct raft_break *b)
 {
     const enum anchor_field shown = state_field(f->kind);
     const uint32_t change = native_change(out->graph, f);
@@ -281,9 +287,14 @@ static struct rule_place native_place(struct why_start *out, const struct fact_a
         if (in_step.op)
             return in_step;
     }
+    if (is_wrong_change && b && may_have_kept_conflict(b)) {
+        const struct rule_place at_test = native_conflict_place(out, f, change);
+        if (at_test.op)
+            return at_test;
+    }
     if (change)
         return native_write_place(out, f, shown, change, wrong.class);
-    return native_message_place(out, f, field_in(f, wrong), index);
+    return native_message_place(out, f, field_in(f, wrong), b ? b->index : 0);
 }
 
 struct rule_place first_question_rule_start(struct why *w, const struct verdict *v, struct why_start *out,
@@ -319,8 +330,7 @@ struct rule_place first_question_rule_start(struct why *w, const struct verdict 
     const bool is_c = is_native(out->graph, f);
     struct rule_place found = {0};
     if (is_c)
-        found =
-            write ? native_write_place(out, f, wrong.field, write, wrong.class) : native_place(out, f, wrong, index);
+        found = write ? native_write_place(out, f, wrong.field, write, wrong.class) : native_place(out, f, wrong, b);
     found.is_native = is_c;
     if (found.op)
         return found;

@@ -76,6 +76,16 @@ unsigned state_read_by_library(const struct why_graph *g, const struct origin *n
     return fields;
 }
 
+uint64_t state_entry_term(const struct why_graph *g, const struct origin *append)
+{
+    const struct origin_byte *first = g->anchors->origins.byte + append->first_byte;
+    for (const struct origin_byte *b = first; b < first + append->bytes; b++) {
+        if (b->field == ANCHOR_ENTRY_TERM && b->reg == ORIGIN_IN_MEMORY && !b->size)
+            return b->address;
+    }
+    return 0;
+}
+
 static bool changes(const struct op *o, struct words words, enum anchor_field field)
 {
     if (!(o->flags & OP_STORES) && o->kind != OP_TOUCH)

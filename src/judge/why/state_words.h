@@ -15,6 +15,7 @@ enum anchor_field state_field(enum raft_fact_kind kind); /* as origin_field, but
 unsigned state_accessed(const struct why_graph *g, const struct origin *node, uint32_t op);
 /* The fields that a library has read just before an operation, as for `log.size()`. */
 unsigned state_read_by_library(const struct why_graph *g, const struct origin *node, uint32_t op);
+uint64_t state_entry_term(const struct why_graph *g, const struct origin *append); /* its address; 0: not known */
 
 /* These return a store, or the call of the library that stored; or 0. */
 uint32_t state_last_change(const struct why_graph *g, const struct origin *node, enum anchor_field field,
