@@ -1,5 +1,6 @@
 #include "probe/call_samples.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "probe/deliveries.h"
@@ -20,6 +21,7 @@ struct call_samples {
     size_t first_life; /* of this process */
     struct life *global;
     struct read_words words; /* of the latest samples */
+    struct read_words own;   /* of the sample at hand */
     bool has_hit, has_received;
     bool are_words_of_step; /* They are complete, and nothing but steps has been hit since. */
     bool has_exited;        /* Destructors and crash handlers run from here on. */
@@ -61,12 +63,12 @@ void call_samples_begin(struct nodes *n, struct session *s, struct program *p, c
 
 /* ---- nodes ---- */
 
-/* A test may use the struct of a node again without ending that node. */
+/* A test may use the struct of a node again without ending that node. A new node has term 0 or 1. */
 static bool is_initialized_again(struct action *a)
 {
     const struct statement *s = block_find(&a->file->node, WORD_term);
     uint64_t term;
-    return s && action_index(a, s->value[0], &term) && term <= FIRST_TERM && term < a->life->highest_term;
+    return s && action_index(a, s->value[0], &term) && term <= 1 && term < a->life->highest_term;
 }
 
 bool call_samples_birth(struct action *a, uint64_t address, struct type *type)
@@ -129,6 +131,25 @@ static bool node_read(struct action *a)
     return action_sample(a);
 }
 
+static bool node_read_with_words(struct action *a)
+{
+    struct read_words *own = &a->nodes->now->calls->own, *all = a->hit->reader->words;
+    struct sample_draft *d = a->life->draft;
+    assert(all);
+    own->count = 0;
+    own->is_incomplete = false;
+    a->hit->reader->words = own;
+    const bool is_read = node_read(a);
+    a->hit->reader->words = all;
+
+    read_words_merge(all, own->word, own->count);
+    all->is_incomplete |= own->is_incomplete;
+    free(d->word);
+    d->words = own->is_incomplete ? 0 : own->count;
+    d->word = d->words ? xmemdup(own->word, d->words * sizeof *d->word) : NULL;
+    return is_read;
+}
+
 /* Reports all of a sample, or nothing. */
 static bool sample_take(struct action *a)
 {
@@ -137,7 +158,7 @@ static bool sample_take(struct action *a)
     if (a->nodes->origins)
         a->nodes->origins->entry_bytes = 0;
     draft_sample_begin(a);
-    d->is_readable = node_read(a);
+    d->is_readable = node_read_with_words(a);
     if (d->is_readable)
         return true;
     draft_withdraw(a->nodes, a->life, &d->latest);
@@ -243,6 +264,42 @@ static void waiting_report(struct action *a)
     a->is_at_call = true;
 }
 
+static bool have_words_changed(const struct hook_word *word, size_t count, struct reader *r)
+{
+    for (const struct hook_word *w = word; w < word + count; w++) {
+        uint64_t now;
+        if (!reader_word(r, w->address, &now) || (now & w->mask) != w->value)
+            return true;
+    }
+    return false;
+}
+
+/* Whether a further sample of the node needs the memory only to see if it has changed. */
+static bool is_steady(const struct nodes *n, const struct life *l)
+{
+    const bool is_running = l->term && l->draft->is_identified && l->draft->is_readable;
+    return is_running && !l->waiting && !has_left_own_cluster(n, l) && !n->sampled;
+}
+
+/* A step of a test changes one node of up to seven, and the others need no sample. */
+static bool sample_skip(struct action *a)
+{
+    struct reader *r = a->hit->reader;
+    struct read_words *all = r->words;
+    const struct sample_draft *d = a->life->draft;
+    if (tracer_hit_was_queued(a->hit->machine.tracer))
+        return true;
+    if (!d->words || r->is_uncached || !is_steady(a->nodes, a->life))
+        return false;
+
+    r->words = NULL;
+    const bool has_changed = have_words_changed(d->word, d->words, r);
+    r->words = all;
+    if (!has_changed)
+        read_words_merge(all, d->word, d->words);
+    return !has_changed;
+}
+
 static void life_sample(struct action *a, enum libc_call call)
 {
     struct nodes *n = a->nodes;
@@ -255,7 +312,7 @@ static void life_sample(struct action *a, enum libc_call call)
     blank_check(a, call);
     if (!l->is_announced && call < LIBC_SLEEPS) /* It is still starting. */
         return;
-    if (!tracer_hit_was_queued(a->hit->machine.tracer) && !sample_take(a)) {
+    if (!sample_skip(a) && !sample_take(a)) {
         if (call == LIBC_SENDS)
             failure_count(a);
         return;
@@ -313,14 +370,10 @@ static bool is_test_of_library(const struct nodes *n)
     return n->now->file->is_shipped && shares_process(n) && !n->now->cluster;
 }
 
-/* Whether a further hit needs the memory only to see if it has changed. */
 static bool may_queue(const struct nodes *n)
 {
     for (size_t i = n->now->calls->first_life; i < n->lives; i++) {
-        const struct life *l = n->life[i];
-        const bool is_running = l->term && l->draft->is_identified && l->draft->is_readable;
-        const bool needs_stop = l->waiting || has_left_own_cluster(n, l);
-        if (!l->is_gone && (!is_running || needs_stop))
+        if (!n->life[i]->is_gone && !is_steady(n, n->life[i]))
             return false;
     }
     return !n->sampled && !n->now->calls->words.is_incomplete;
@@ -405,16 +458,6 @@ bool call_samples_have_read(const struct nodes *n, uint64_t address)
     return false;
 }
 
-static bool have_words_changed(const struct read_words *words, struct reader *r)
-{
-    for (const struct hook_word *w = words->word; w < words->word + words->count; w++) {
-        uint64_t now;
-        if (!reader_word(r, w->address, &now) || (now & w->mask) != w->value)
-            return true;
-    }
-    return false;
-}
-
 /* Most steps change nothing, and a test of a few milliseconds may make 100,000 of them. */
 void call_samples_at_step(struct nodes *n, const struct hit *at)
 {
@@ -428,7 +471,7 @@ void call_samples_at_step(struct nodes *n, const struct hit *at)
         return;
     }
     /* A forked process has no hooks that could have compared the words. */
-    if (c->are_words_of_step && !h.reader->is_uncached && !have_words_changed(&c->words, h.reader))
+    if (c->are_words_of_step && !h.reader->is_uncached && !have_words_changed(c->words.word, c->words.count, h.reader))
         return;
     tracer_queue_allow(h.machine.tracer, at->site->address);
     stop_sample(n, &h, LIBC_WAITS);

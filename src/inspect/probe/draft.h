@@ -27,6 +27,8 @@ struct sample_draft {
     bool is_readable; /* at its latest sample */
     size_t failures;  /* unreadable samples in a row, at sends */
     struct drd_error failure;
+    struct hook_word *word; /* all that its latest sample has read */
+    size_t words;           /* 0: they are not known, or that sample was withdrawn */
 };
 
 /* Whether the life's next facts could still be withdrawn. */

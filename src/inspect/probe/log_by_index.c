@@ -18,12 +18,6 @@ static bool element_find(struct action *a, const struct indexed_log *log, uint64
     return !log->list.type || value_element(a->hit->reader, log->list, (int64_t)(index - log->first), element);
 }
 
-static bool entry_read(struct action *a, const struct indexed_log *log, uint64_t index, struct raft_entry *e)
-{
-    struct value element;
-    return element_find(a, log, index, &element) && released_entry_read(a, element, index, e);
-}
-
 static bool is_known(const struct life *l, const struct raft_entry *e)
 {
     const size_t at = sample_log_place(&l->log, e->index);
@@ -31,6 +25,24 @@ static bool is_known(const struct life *l, const struct raft_entry *e)
         return false;
     const struct known_entry *held = &l->log.entry[at];
     return held->index == e->index && held->term == e->term && held->digest == e->digest;
+}
+
+static bool entry_fetch(struct action *a, const struct indexed_log *log, uint64_t index, struct raft_entry *e)
+{
+    struct value element;
+    return element_find(a, log, index, &element) && released_entry_read(a, element, index, e);
+}
+
+/* An entry's origins cost as much as the entry. Most entries are known, make no fact, and so need no origins. */
+static bool entry_read(struct action *a, const struct indexed_log *log, uint64_t index, struct raft_entry *e)
+{
+    struct origins *origins = a->nodes->origins;
+    if (origins)
+        origins->entry_bytes = 0;
+    a->nodes->origins = NULL;
+    const bool is_read = entry_fetch(a, log, index, e);
+    a->nodes->origins = origins;
+    return is_read && (!origins || is_known(a->life, e) || entry_fetch(a, log, index, e));
 }
 
 /* A correct node changes only the end of its log. A bug may rewrite any entry, which shows at the latest when that

@@ -32,3 +32,16 @@ void read_words_add(struct read_words *all, uint64_t address, const void *bytes,
         done += length;
     }
 }
+
+void read_words_merge(struct read_words *all, const struct hook_word *word, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct hook_word *w = word_get(all, word[i].address);
+        if (!w) {
+            all->is_incomplete = true;
+            return;
+        }
+        w->value |= word[i].value;
+        w->mask |= word[i].mask;
+    }
+}

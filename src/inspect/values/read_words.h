@@ -14,5 +14,6 @@ struct read_words {
 };
 
 void read_words_add(struct read_words *all, uint64_t address, const void *bytes, size_t size);
+void read_words_merge(struct read_words *all, const struct hook_word *word, size_t count);
 
 #endif
