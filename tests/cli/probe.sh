@@ -76,7 +76,7 @@ rows 'extras.hidden.code=42  extras.wide == 0=<not possible with __int128>' cc0.
 rows 'log.size()=0;log.size()=1' cc2.drd "step log.size() if role == LEADER && name[0] == 'n'"
 refuse 129 '*no variable lgo; did you mean log?' "$drd" probe cc2.drd 'step lgo'
 refuse 129 '*at most 64 bits*' "$drd" probe cc2.drd 'step 18446744073709551616'
-refuse 129 '*expected a probe*' "$drd" probe cc2.drd
+refuse 129 '*expected a probe*' "$drd" probe --csv cc2.drd
 refuse 125 '*Java and Python cannot be probed' "$drd" probe cc2.drd 'node.py:3 term'
 rows 'unused=<optimized out>' --limit 1 cc2.drd 'step unused'
 strip -o bare cc2

@@ -5,7 +5,8 @@
 sources=$(cd "$(dirname "$0")/../nodes/probed" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$(dirname "$0")/lib.sh"
-cc -g -o fixture "$sources/fixture.c" -lraft
+# In a folder of tests, the simulated bug would be a test's own write.
+cc -g -fdebug-prefix-map="$sources"=/src -o fixture "$sources/fixture.c" -lraft
 
 # explains EXIT STATUS FILTER TEST...: the tests exit with EXIT, and drd explain with STATUS.
 explains() {
@@ -34,4 +35,8 @@ explains 1 0 '.outcome == "failed" and (.logs.seen | length) == 3' isolated
 expect 0 "$drd" explain run.drd
 has 'n1 +leader +2 +n1 +2 \(term 2\) +1 '
 has 'n3 +follower +2 +n1 +1 \(term 1\) +1 '
+
+cc -g -o fixture "$sources/fixture.c" -lraft
+explains 0 2 '.outcome == "passed" and .rule_breaks == []' twice damaged
+says "fixture.c:[0-9]+ sets a node's state by hand"
 leave

@@ -77,6 +77,15 @@ static bool is_covered(const struct life *l, const struct life *abandoned)
            (!*abandoned->group_name || text_is(l->group_name, abandoned->group_name));
 }
 
+static bool is_abandoned(const struct binding *b, const struct life *l)
+{
+    for (size_t i = 0; i < b->abandonments; i++) {
+        if (is_covered(l, &b->abandoned[i]))
+            return true;
+    }
+    return false;
+}
+
 void action_abandon(struct action *a, size_t from_fact, const char *reason)
 {
     struct nodes *n = a->nodes;
@@ -136,8 +145,7 @@ bool life_identify(struct action *a)
         l->is_gone = l->replaced || (l->address == a->life->address && !n->now->nodes_move);
     }
     a->life->has_leader_waiting = has_leader_waiting(n, a->life);
-    for (size_t i = 0; i < n->now->abandonments; i++)
-        a->life->is_gone |= is_covered(a->life, &n->now->abandoned[i]);
+    a->life->is_gone |= is_abandoned(n->now, a->life);
     return true;
 }
 
@@ -158,8 +166,10 @@ bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_s
     a->life->is_constructed = a->hit->is_after;
     a->life->made = a->nodes->facts + 1;
     a->life->maker = a->hit->task;
-    if (b->calls) /* The node may not have its id yet. */
+    if (b->calls) { /* The node may not have its id yet. */
+        a->life->is_gone = is_abandoned(b, a->life);
         return true;
+    }
     if (!node_each(a, WORD_lock, birth_fill, NULL))
         return false;
     return is_set_up ? life_identify(a) : !a->life->is_constructed || batch_find(a);

@@ -154,8 +154,9 @@ static void function_watch(struct test_writes *w, struct hit *h, struct test_fun
 static void entries_add(struct test_writes *w, struct hit *h, const struct life *l)
 {
     const size_t count = dwarf_functions_list(h->program);
-    if (l->type->die.addr)
-        path_complete(&l->type->die, dwarf_decl_file(&l->type->die), w->subject);
+    Dwarf_Die unit, *type = &l->type->die;
+    if (type->addr && dwarf_diecu(type, &unit, NULL, NULL)) /* libdw takes clang's file 0, the unit's own, for none. */
+        path_complete(type, dwarf_decl_file(type) ?: dwarf_diename(&unit), w->subject);
     w->has_begun = true;
     w->function = xcalloc(count + 1, sizeof *w->function);
     for (size_t i = 0; i < count; i++) {

@@ -1,0 +1,71 @@
+#include "raft.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+void raft_set_snapshot_trailing(void)
+{
+}
+
+int raft_start(struct raft *r)
+{
+    return r->id;
+}
+
+void raft_init(struct raft *r, int id)
+{
+    *r = (struct raft){id, .state = FOLLOWER, .trail = {calloc(RECORDS, sizeof(struct record)), RECORDS}};
+}
+
+void raft_close(struct raft *r)
+{
+    free(r->trail.records);
+}
+
+static struct record *record_before(struct raft_trail *t, int place)
+{
+    return &t->records[(place + RECORDS - 1) % RECORDS];
+}
+
+static int trail_append(struct raft_trail *t, int term)
+{
+    const int index = 1 + (t->front == t->back ? t->offset : record_before(t, t->back)->index);
+    if (t->front == t->back || record_before(t, t->back)->term != term)
+        t->back = (t->back + 1) % RECORDS;
+    *record_before(t, t->back) = (struct record){index, term};
+    return index;
+}
+
+static void trail_compact(struct raft_trail *t, int index, int term)
+{
+    for (; t->front != t->back && t->records[t->front].index <= index; t->front = (t->front + 1) % RECORDS)
+        t->records[t->front] = (struct record){0};
+    t->offset = index;
+    t->snapshot = (struct record){index, term};
+}
+
+int raft_step(struct raft *r, struct raft_event *event, struct raft_update *update)
+{
+    r->update = update;
+    update->flags = 0;
+    switch (event->type) {
+    case START:
+        r->current_term = event->term;
+        for (int i = 0; i < event->start.n_entries; i++)
+            trail_append(&r->trail, event->start.entries[i].term);
+        break;
+    case ELECTION:
+        r->current_term = event->term;
+        r->voted_for = event->leader;
+        r->state = r->id == event->leader ? LEADER : FOLLOWER;
+        break;
+    case APPEND:
+        *update = (struct raft_update){HAS_ENTRIES, {trail_append(&r->trail, event->entry->term), 1, event->entry}};
+        break;
+    case COMMIT: r->commit_index = event->index; break;
+    case SNAPSHOT: trail_compact(&r->trail, event->index, event->term); break;
+    }
+    fprintf(stderr, "%d has stepped\n", r->id);
+    r->update = NULL;
+    return 0;
+}

@@ -1,0 +1,88 @@
+/*     test_raft TEST...
+ *
+ * Each test first lets three nodes commit entries of two terms. */
+#include <string.h>
+
+#include "raft.h"
+
+enum { NODES = 3, BUSY_ROUNDS = 200000 };
+
+void test_cluster_setup(struct raft *node)
+{
+    for (int i = 0; i < NODES; i++)
+        raft_init(&node[i], i + 1);
+}
+
+static void step(struct raft *r, struct raft_event event)
+{
+    struct raft_update update;
+    raft_step(r, &event, &update);
+}
+
+static void all_step(struct raft *node, struct raft_event event)
+{
+    for (int i = 0; i < NODES; i++)
+        step(&node[i], event);
+}
+
+/* The last node gets the second text. */
+static void command_commit(struct raft *node, int index, char *text, char *last_text)
+{
+    for (int i = 0; i < NODES; i++) {
+        struct raft_entry e = {node->current_term, COMMAND, {i == NODES - 1 ? last_text : text, strlen(text)}};
+        step(&node[i], (struct raft_event){APPEND, .entry = &e});
+    }
+    all_step(node, (struct raft_event){COMMIT, .index = index});
+}
+
+static void term_lead(struct raft *node, int term, char *last_text)
+{
+    for (int i = NODES; i-- > 0;)
+        step(&node[i], (struct raft_event){ELECTION, term, .leader = 1});
+    command_commit(node, term, "same", last_text);
+}
+
+static void test_run(const char *name, struct raft *node)
+{
+    struct raft_entry first = {1, COMMAND, {"first", 5}};
+    test_cluster_setup(node);
+    all_step(node, (struct raft_event){START, .term = 1, .start = {1, 1, &first}});
+    term_lead(node, 2, "same");
+    for (volatile int i = 0; i < BUSY_ROUNDS; i++)
+        continue;
+
+    if (!strcmp(name, "wraps")) {
+        for (int term = 3; term <= 6; term++) {
+            all_step(node, (struct raft_event){SNAPSHOT, term - 1, .index = term - 1});
+            term_lead(node, term, "same");
+        }
+    } else if (!strcmp(name, "differs")) {
+        node[1].voted_for = node[0].id; /* It has that vote already. */
+        command_commit(node, 3, "same", "else");
+    } else if (!strcmp(name, "sets")) {
+        node[1].commit_index--;
+    } else if (!strcmp(name, "cuts")) {
+        node[1].trail.records[1].index = 1;
+    } else if (!strcmp(name, "calls")) {
+        raft_commit_lower(&node[1]);
+    } else if (!strcmp(name, "loses")) {
+        raft_close(&node[1]);
+        raft_init(&node[1], 2);
+        step(&node[1], (struct raft_event){START});
+        step(&node[1], (struct raft_event){ELECTION, 2, .leader = 3});
+        step(node, (struct raft_event){APPEND, .entry = &(struct raft_entry){2, COMMAND, {"more", 4}}});
+    }
+    step(node, (struct raft_event){COMMIT, .index = node->commit_index});
+    for (int i = 0; i < NODES; i++) {
+        raft_close(&node[i]);
+        raft_init(&node[i], i + 1);
+    }
+}
+
+int main(int argc, char **argv)
+{
+    struct raft node[NODES];
+    for (int i = 1; i < argc; i++)
+        test_run(argv[i], node);
+    return 0;
+}
