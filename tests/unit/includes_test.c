@@ -15,7 +15,7 @@ static const struct area {
 } areas[] = {
     {"base", "util trace store"},
     {"injected", "shim loader preload compat"},
-    {"run", "program record replay simulate results runner jvm watch"},
+    {"run", "program record replay simulate results suite runner jvm watch"},
     {"read", "flow formats protocol index checkout merge log syntax failure incident copies"},
     {"inspect", "tracer waits crash values probe guess hook resident source states debugger code fields machine graph"},
     {"judge",
@@ -40,6 +40,7 @@ static const struct arrow {
     {"hook", "trace"},
     {"store", "trace"},
     {"results", ""},
+    {"suite", "results store trace"},
     {"runner", "replay results store trace"},
     {"record", "store trace"},
     {"program", "store trace"},
@@ -52,7 +53,7 @@ static const struct arrow {
     {"checkout", "flow store trace"},
     {"copies", "checkout flow store trace"},
     {"formats", ""},
-    {"protocol", "formats flow store trace"},
+    {"protocol", "suite formats flow store trace"},
     {"protocol/adapters", "formats protocol flow store trace"},
     {"index", "protocol store trace"},
     {"merge", "protocol failure flow store trace"},
@@ -62,7 +63,7 @@ static const struct arrow {
     {"steps", "raft protocol flow store trace"},
     {"history", "raft protocol flow store trace"},
     {"values", "tracer program store trace"},
-    {"probe", "values tracer replay program protocol flow store trace"},
+    {"probe", "suite values tracer replay program protocol flow store trace"},
     {"guess", "values probe tracer replay program protocol flow store trace"},
     {"resident", "hook probe tracer replay program protocol trace"},
     {"states", "values checkout probe tracer replay program protocol flow store trace"},
@@ -77,8 +78,9 @@ static const struct arrow {
     {"machine", "graph code trace"},
     {"graph", "syntax values code source probe tracer replay program store trace"},
     {"why", "syntax steps fields values graph code source probe tracer replay program raft protocol flow store trace"},
-    {"verdict", "syntax crash steps diff history raft source probe waits incident failure formats protocol flow replay "
-                "store trace"},
+    {"verdict",
+     "suite syntax crash steps diff history raft source probe waits incident failure formats protocol flow replay "
+     "store trace"},
     {"cause", "code steps verdict why source raft probe failure protocol replay program store trace"},
     {"stall", "cause verdict raft incident protocol simulate store trace"},
     {"fingerprint", "stall cause verdict raft incident failure simulate store trace"},
@@ -91,7 +93,8 @@ static const struct arrow {
     {"question", "clients program promise account stall cause verdict why copies flow replay store"},
     {"proof", "fingerprint verdict store"},
     {"conclude",
-     "steps proof question clients clues promise account hang fingerprint stall cause verdict autopsy raft states "
+     "suite steps proof question clients clues promise account hang fingerprint stall cause verdict autopsy raft "
+     "states "
      "source guess probe waits tracer incident failure protocol simulate replay runner program store trace"},
     {"diff", "steps simulate replay raft protocol flow store trace"},
     {"doc", "source"},
@@ -191,7 +194,7 @@ static bool allowed(const char *from, const char *to)
                strcmp(a->from, "compat") && strcmp(a->from, "hook") != 0; /* They have no libc, so no util either. */
     if (!strcmp(b->from, "log") && listed(a->to, "failure"))
         return true;
-    if (!strcmp(b->from, "results") && (listed(a->to, "failure") || listed(a->to, "runner")))
+    if (!strcmp(b->from, "results") && (listed(a->to, "failure") || listed(a->to, "runner") || listed(a->to, "suite")))
         return true;
     bool is_inner = strchr(b->from, '/');
     return (!strcmp(a->to, "*") && !is_inner) || listed(a->to, b->from);

@@ -11,6 +11,9 @@
 #define UNWAITED_FACT "unwaited"   /* Only the recorder saw their status. */
 #define SURVIVORS_FACT "survivors" /* They ran after the command had ended, or DRD had begun to stop the run. */
 
+/* The incomplete_reason of a process that has outlived the command. */
+#define OUTLIVED_REASON "it was still running when the recorded command ended"
+
 /* Applies these facts. A recording without them gets the statuses that its records show. */
 void process_ends_read(struct store *s, struct store_process *process, size_t count);
 

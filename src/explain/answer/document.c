@@ -9,6 +9,7 @@
 #include "describe/beside.h"
 #include "sections/account.h"
 #include "sections/raft.h"
+#include "sections/tests.h"
 #include "util/text.h"
 
 /* A node that was not recorded comes first, because all other sections lack it. */
@@ -125,6 +126,7 @@ static void sections_add(struct doc *d, const struct explanation *x)
     if (!safety_is_aside(x)) {
         checked_section(d, v);
         states_checked_section(d, v);
+        tests_section(d, v, x->is_short && v->outcome == RUN_FAILED ? TESTS_SHOWN : SIZE_MAX);
         gaps_section(d, v, !x->is_short);
     }
     fingerprint_section(d, v);
@@ -212,6 +214,7 @@ static void warnings_print(const struct explanation *x, const struct verdict_sty
         case SECTION_VERDICT:
         case SECTION_FAULTS:
         case SECTION_CHECKED:
+        case SECTION_TESTS:
         case SECTION_NOT_SEEN:
         case SECTION_SAME_BUG:
         case SECTION_NOTE: break;

@@ -16,6 +16,7 @@
 #include "promise/refusal.h"
 #include "screen/diagnostic.h"
 #include "screen/parts.h"
+#include "sections/tests.h"
 #include "stall/stall.h"
 #include "util/text.h"
 #include "verdict/member_ids.h"
@@ -209,6 +210,33 @@ void diagnostic_add_asides(struct diagnostic *d, const struct verdict *v)
         death_aside(d, v);
 }
 
+/* NULL if the screen is about no violation and no rule. */
+static const struct cluster_use *subject_use(const struct verdict *v)
+{
+    const struct verdict *violation = verdict_violation(v);
+    if (violation)
+        return &v->tests->use[violation->finding->cluster];
+    return verdict_is_about_rule(v) ? &v->tests->use[v->cause.rule_break->cluster] : NULL;
+}
+
+static void suite_describe(struct diagnostic *d, const struct verdict *v)
+{
+    const struct test_checks *all = v->tests;
+    if (!test_checks_are_several(all))
+        return;
+
+    const struct failure_item *item = v->account->item;
+    const struct cluster_use *use = subject_use(v);
+    const struct suite_test *t = use ? use->test : test_checks_find(all, item);
+    if (use && use->last != t)
+        diagnostic_note(d, NOTE_HARM, "This cluster ran from the test \"%s\" to \"%s\".", t->name, use->last->name);
+    else if (t && !(item && failure_same_test(t->name, item->test)))
+        diagnostic_note(d, NOTE_HARM, "The test is \"%s\", which %s.", t->name, test_result_words(t));
+    if (all->red_units > (t && suite_test_is_red(t)))
+        diagnostic_note(d, NOTE_ASIDE, "%zu of %zu tests failed (see TESTS)", all->red_units,
+                        all->units + all->suite.unnamed);
+}
+
 static void refusals_describe(struct diagnostic *d, const struct verdict *v)
 {
     for (size_t i = 0; v->refusals && i < v->refusals->count; i++)
@@ -308,6 +336,7 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
     if (!cause || !describer_of(cause->kind)->fills_screen)
         failure_describe(d, x);
 
+    suite_describe(d, v);
     if (v->checked)
         operation_rows_add(d, v);
     diagnostic_add_unseen_logs(d, v);

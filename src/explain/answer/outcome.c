@@ -17,6 +17,7 @@
 #include "describe/beside.h"
 #include "doc/fold.h"
 #include "screen/parts.h"
+#include "sections/tests.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/checked.h"
@@ -265,6 +266,24 @@ static void gaps_print(const struct page *p)
     doc_fini(&missing);
 }
 
+static void tests_print(const struct page *p)
+{
+    if (!test_checks_are_several(p->v->tests))
+        return;
+    char *summary = tests_summary(p->v->tests);
+    row_print(p, p->style->strong, "tests", LABEL_COLUMNS, "%s", summary);
+    free(summary);
+
+    struct doc table = {0};
+    tests_table(&table, p->v, TESTS_SHOWN);
+    for (size_t i = 0; i < table.rows; i++) {
+        char *visible = text_visible(table.row[i].text, strlen(table.row[i].text), 0);
+        fprintf(p->out, "  %s\n", visible);
+        free(visible);
+    }
+    doc_fini(&table);
+}
+
 /* ---- the next step ---- */
 
 static void next_print(const struct page *p)
@@ -306,6 +325,7 @@ void outcome_print(const struct explanation *x, bool is_below_warning, const str
     compared_print(&p);
     unchecked_print(&p);
     gaps_print(&p);
+    tests_print(&p);
     if (!is_below_warning)
         next_print(&p);
 }

@@ -12,6 +12,7 @@
 #include "proof/proof.h"
 #include "screen/diagnostic.h"
 #include "sections/raft.h"
+#include "sections/tests.h"
 #include "sections/waits.h"
 #include "verdict/names.h"
 #include "verdict/data_words.h"
@@ -397,6 +398,7 @@ void explanation_json(const struct explanation *x, const struct diagnostic *d, s
     json_gaps(j, v);
     missing_json(&v->record.missing, j);
     verdict_checked_json(v, j);
+    tests_json(v, j);
     record_json(v, j);
     jw_end(j);
 }

@@ -29,9 +29,10 @@ static void rule_screen(struct diagnostic *d, const struct explanation *x, const
 void rule_aside(struct diagnostic *d, const struct verdict *v)
 {
     const struct raft_break *b = v->cause.rule_break;
+    const char *link = v->is_after_failure ? " after this failure" : ", but DRD saw no link to this";
     diagnostic_note(d, NOTE_ASIDE, "rule %s %s broken%s (see RULE)", raft_classes[b->class].id,
                     raft_break_grade(v->model, b) == GRADE_SEEN ? "was" : "may have been",
-                    v->is_after_failure ? " after this failure" : ", but DRD saw no link to this");
+                    v->is_rule_apart ? " in another test" : link);
 }
 
 static void rule_sections(struct doc *d, const struct explanation *x)

@@ -8,6 +8,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/checked.h"
+#include "verdict/test_checks.h"
 
 #define CLUSTERS_SHOWN 6
 #define GAPS_SHOWN 8 /* of one kind */
@@ -110,7 +111,7 @@ void checked_section(struct doc *d, const struct verdict *v)
     doc_section(d, SECTION_CHECKED);
     if (count > 1 || is_healthy)
         totals_say(d, v, order, count);
-    if (count > 1)
+    if (count > 1 && !test_checks_are_several(v->tests)) /* TESTS has them. */
         clusters_say(d, v, order, count);
     if (is_healthy && has_compared)
         compared_say(d, v);

@@ -22,6 +22,7 @@
 #define DIGEST_FACT "probes_digest"
 #define NOTES_FACT "probes_notes"
 #define UNWATCHED_FACT "probes_unwatched"
+#define GIVE_UPS_FACT "probes_give_ups"
 #define VENDOR "/vendor/"
 #define DIGEST_SIZE 32
 #define START_UP_EVENTS 10000 /* Unasked, DRD looks for a module only this far. Redis has loaded its own by 1,000. */
@@ -135,13 +136,20 @@ bool probe_programs_each(const struct probe_request *r, bool (*fn)(void *context
 void probe_forks_want(const struct probe_request *r, bool *wanted)
 {
     struct map programs = {0};
+    struct suite suite = {0};
+    bool has_suite = false;
     for (size_t i = 0; i < r->processes; i++) {
         const struct store_process *p = &r->process[i];
-        if (wanted[i])
+        if (wanted[i]) {
             map_put(&programs, map_text_key(p->exe), &programs);
-        else if (map_get(&programs, map_text_key(p->exe)))
-            wanted[i] = process_is_forked_server(r->store, p, START_UP_EVENTS);
+        } else if (p->forked && map_get(&programs, map_text_key(p->exe))) {
+            if (!has_suite)
+                suite_read(&suite, r->store);
+            has_suite = true;
+            wanted[i] = suite_is_test_fork(&suite, p->number) || process_is_forked_server(r->store, p, START_UP_EVENTS);
+        }
     }
+    suite_fini(&suite);
     map_fini(&programs);
 }
 
@@ -301,6 +309,19 @@ char *probe_notes(struct store *s, enum probe_note_kind kind)
     return store_fact_text(s, kind == PROBE_NOTES_UNWATCHED ? UNWATCHED_FACT : NOTES_FACT);
 }
 
+void probe_give_ups_each(struct store *s, probe_give_up_fn each, void *context)
+{
+    char *text = store_fact_text(s, GIVE_UPS_FACT);
+    char *rest = text;
+    for (char *line; (line = strsep(&rest, "\n")) != NULL;) {
+        const uint32_t process = (uint32_t)strtoul(line, &line, 10);
+        const uint32_t unit = (uint32_t)strtoul(line, &line, 10);
+        if (*line == ' ')
+            each(context, process, unit, line + 1);
+    }
+    free(text);
+}
+
 bool probe_is_stale(const struct probe_request *r)
 {
     struct store *s = r->store;
@@ -419,6 +440,7 @@ static bool facts_store(const struct probe_request *r, struct nodes *n, bool has
                         e) &&
         derived_replace(r->store, DERIVED_NONE, NULL, 0, PROBE_LEGEND_FACT, legend, e) &&
         notes_store(r->store, NOTES_FACT, &n->notes, e) && notes_store(r->store, UNWATCHED_FACT, &n->unwatched, e) &&
+        notes_store(r->store, GIVE_UPS_FACT, &n->give_ups, e) &&
         derived_replace(r->store, DERIVED_NONE, NULL, 0, DIGEST_FACT, digest, e);
     free(label);
     free(record);
@@ -533,7 +555,7 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
             nodes_note(&n, "%s", n.applied->note);
         if (r->text && !strstr(r->name, OWN_PROBES_GUESS)) /* Only its author can correct a file. */
             strays_note(&n, &summary->warning);
-        restarts_mark(&n);
+        succession_mark(&n);
         summary->clusters = clusters_assign(n.life, n.lives);
         summary->nodes = nodes_count(&n);
         summary->facts = n.facts;

@@ -418,7 +418,7 @@ static void life_end(struct nodes *n, struct life *l)
     if (is_doubtful || is_unused)
         draft_withdraw(n, l, &d->settled);
     if (d->failures > 1) {
-        nodes_give_up(n, "%s%.80s: %s", l->is_announced ? "the rest of " : "", l->process->node, d->failure.message);
+        nodes_give_up_test(n, l, l->is_announced, d->failure.message);
         n->misfit = n->misfit.exit_code ? n->misfit : d->failure;
     }
     draft_destroy(d);

@@ -3,7 +3,8 @@
  * A life that goes on from the store of an earlier one is in that one's generation. Apart from that, each test and
  * subtest has its own, and a subtest may use the cluster of its parent. A test may also make several clusters with the
  * same ids, one after the other. A node that starts again without its state begins a new generation if the other nodes
- * do so too, or have ended. Otherwise, or if the simulator has restarted it, it has lost its state. */
+ * do so too, or have ended. So does a node with a new id, if all others have ended. Otherwise, or if succession.c knows
+ * that it was restarted, it has lost its state. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,6 +21,10 @@ struct lives {
 
 bool lives_share_test(const struct life *a, const struct life *b)
 {
+    if (a->test.unit && b->test.unit && a->test.unit != b->test.unit)
+        return false;
+    if (a->test.is_printed || b->test.is_printed)
+        return true;
     if (a->process == b->process)
         return test_scopes_nest(&a->test, &b->test);
     const size_t top = strcspn(a->test.name, "/");
@@ -62,6 +67,13 @@ static size_t latest_life(const struct lives *all, size_t generation, const char
     return all->count;
 }
 
+/* A library may bootstrap a node with a configuration of term 1. */
+bool life_has_started_empty(const struct life *l)
+{
+    const uint64_t term = l->first_term - 1;
+    return !l->first_term || term <= 1 || l->has_started_bare;
+}
+
 static bool is_empty_after(const struct life *l, const struct life *previous)
 {
     const uint64_t term = l->first_term - 1;
@@ -96,7 +108,8 @@ static bool begins_generation(const struct lives *all, size_t i, size_t generati
             continue;
         const size_t next = next_life(all, k, i);
         const struct life *successor = next < all->count ? all->life[next] : NULL;
-        if (successor && !is_empty_after(successor, old))
+        const bool has_lost_state = successor && successor->is_restarted && successor->process != old->process;
+        if (successor && (has_lost_state || !is_empty_after(successor, old)))
             return false;
         const bool is_soon = successor && is_replaced_with(old, successor, l);
         if (!is_soon && !life_has_ended_before(old, l))
@@ -202,6 +215,19 @@ static bool are_twins(const struct lives *all, const struct life *l, const struc
     return true;
 }
 
+/* A node in the same process may only be idle. */
+static bool outlives_generation(const struct lives *all, size_t i, size_t generation)
+{
+    const struct life *l = all->life[i];
+    for (size_t k = generation; k < i; k++) {
+        const struct life *old = all->life[k];
+        const bool has_ended = life_has_ended_before(old, l) && (old->process != l->process || old->is_gone);
+        if (all->generation[k] == generation && !has_ended)
+            return false;
+    }
+    return true;
+}
+
 /* A new generation gets the index of its first life. */
 static size_t generation_find(const struct lives *all, size_t i)
 {
@@ -214,7 +240,11 @@ static size_t generation_find(const struct lives *all, size_t i)
             generation = all->generation[k];
     }
     const size_t previous = latest_life(all, generation, l->id, i);
-    if (previous == all->count || !is_empty_after(l, all->life[previous]) || rejoins(all, l, all->life[previous]))
+    if (previous == all->count) {
+        const bool may_be_first = life_has_started_empty(l) && outlives_generation(all, i, generation);
+        return may_be_first && begins_generation(all, i, generation) ? i : generation;
+    }
+    if (!is_empty_after(l, all->life[previous]) || rejoins(all, l, all->life[previous]))
         return generation;
     if (l->is_restarted && l->process != all->life[previous]->process)
         return generation;
@@ -226,19 +256,6 @@ static size_t generation_find(const struct lives *all, size_t i)
         waits_for_old_leader(all, i))
         return generation;
     return begins_generation(all, i, generation) ? i : generation;
-}
-
-/* A process that the simulator restarts has no parent. Outside the simulator, a new container has none either. */
-void restarts_mark(const struct nodes *n)
-{
-    const struct probe_run *run = n->run;
-    const bool is_simulated = store_fact(run->store, "seed", NULL, 0);
-    for (size_t i = 0; is_simulated && i < n->lives; i++) {
-        const struct store_process *p = n->life[i]->process;
-        while (p && p->parent && p->parent < p->number)
-            p = store_process_find(run->process, run->processes, p->parent);
-        n->life[i]->is_restarted = p && !p->parent && p->incarnation > 1;
-    }
 }
 
 uint32_t clusters_assign(struct life **life, size_t count)

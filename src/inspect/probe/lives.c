@@ -93,8 +93,7 @@ void action_abandon(struct action *a, size_t from_fact, const char *reason)
         l->is_gone = true;
         l->abandoned = l->abandoned ? l->abandoned : from_fact + 1;
     }
-    const char *name = life_cluster_name(scope);
-    nodes_give_up(n, "%s%.80s: %.200s", from_fact ? "the rest of " : "", *name ? name : a->hit->process->node, reason);
+    nodes_give_up_test(n, scope, from_fact != 0, reason);
 }
 
 /* ---- births ---- */

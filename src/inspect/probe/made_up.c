@@ -217,6 +217,6 @@ void made_up_finish(struct nodes *n)
             continue;
         for (size_t k = 0; k < n->lives; k++)
             n->life[k]->abandoned = k == i || is_peer(l, n->life[k]) ? 1 : n->life[k]->abandoned;
-        nodes_give_up(n, "%.80s: " MADE_UP, life_cluster_name(l));
+        nodes_give_up_test(n, l, false, MADE_UP);
     }
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "probe/borrows.h"
 #include "probe/call_samples.h"
@@ -49,6 +50,21 @@ void nodes_give_up(struct nodes *n, const char *format, ...)
     va_start(arguments, format);
     note_add(adapters_watch ? &n->notes : &n->unwatched, format, arguments);
     va_end(arguments);
+}
+
+static void give_up_add(struct nodes *n, uint32_t process, uint32_t unit, const char *reason)
+{
+    char line[300];
+    snprintf(line, sizeof line, "%u %u %.*s\n", process, unit, (int)MIN(strcspn(reason, "\n"), 200), reason);
+    if (!n->now || n->now->mode != PROBE_APPLIES)
+        buffer_add(&n->give_ups, line, strlen(line));
+}
+
+void nodes_give_up_test(struct nodes *n, const struct life *scope, bool is_rest, const char *reason)
+{
+    const char *name = life_cluster_name(scope);
+    nodes_give_up(n, "%s%.80s: %s", is_rest ? "the rest of " : "", *name ? name : scope->process->node, reason);
+    give_up_add(n, scope->process->number, scope->test.unit, reason);
 }
 
 static uint64_t let_key(const struct action *a, const char *name)
@@ -476,6 +492,7 @@ static bool begin(void *context, struct session *s, struct program *program, con
         if (!n->misfit.exit_code)
             n->misfit = why;
         nodes_give_up(n, "the nodes in %.60s: %s", text_base_name(process->exe), why.message);
+        give_up_add(n, process->number, 0, why.message);
         return true;
     }
     if (!b->file)
@@ -503,7 +520,7 @@ static bool begin(void *context, struct session *s, struct program *program, con
         b->senders = senders_create(program);
     if (b->calls)
         call_samples_begin(n, s, program, process);
-    b->tests = tests_create(s, program, n->run->store, process);
+    b->tests = tests_create(s, program, n->run->store, program->go ? NULL : nodes_suite(n), process);
     n->applied = b->file;
     return true;
 }
@@ -580,4 +597,8 @@ void nodes_fini(struct nodes *n)
     free(n->encoded.data);
     free(n->notes.data);
     free(n->unwatched.data);
+    free(n->give_ups.data);
+    if (n->suite)
+        suite_fini(n->suite);
+    free(n->suite);
 }

@@ -72,7 +72,7 @@ struct life {
     char (*peer)[RAFT_NODE_NAME]; /* named as members, or in messages */
     size_t peers;
     uint64_t made;           /* 1 + the moment at which its struct appeared. It may be `born` much later. */
-    bool is_restarted;       /* The simulator has restarted its process, or an ancestor of it. */
+    bool is_restarted;       /* The simulator has restarted it, or it has the files of an earlier life. */
     bool has_leader_waiting; /* It replaces a node that was shut down, and whose leader was not. */
     uint32_t group;
 };
@@ -143,10 +143,12 @@ struct nodes {
     struct drd_error misfit;            /* of the first program that a file did not fit at all */
     struct buffer notes;                /* what was left unchecked, one line each */
     struct buffer unwatched;            /* the same for the parts of the run on which the probes gave up */
+    struct buffer give_ups;             /* "PROCESS UNIT REASON" for each of those parts */
     uint8_t place_hits[PLACES_WATCHED]; /* see strays.c */
 
     bool was_resident; /* The process has read the facts itself. */
 
+    struct suite *suite; /* see nodes_suite */
     struct binding *now; /* of the current process */
 };
 
@@ -159,6 +161,8 @@ void nodes_fini(struct nodes *n);
 __attribute__((format(printf, 2, 3))) void nodes_note(struct nodes *n, const char *format, ...);
 /* Notes a part of the run that nothing has watched, so that a violation may hide in it. */
 __attribute__((format(printf, 2, 3))) void nodes_give_up(struct nodes *n, const char *format, ...);
+/* The same for the rest of a test, or else of a process. */
+void nodes_give_up_test(struct nodes *n, const struct life *scope, bool is_rest, const char *reason);
 /* bind.c: the package by which the file is for this program; NULL if there is none. With `needs_nodes`, a program that
  * links the package but none of the file's types and functions does not count. */
 const char *probe_file_package(const struct probe_file *f, struct program *p, bool needs_nodes);
@@ -219,11 +223,15 @@ void made_up_finish(struct nodes *n); /* after the last hit */
  * term or vote, and no other node had heard of them. */
 void unseen_facts_drop(struct action *a, uint64_t term, bool has_vote);
 
-/* clusters.c: sets each life's `is_restarted`. Call before clusters_assign. */
-void restarts_mark(const struct nodes *n);
+/* succession.c: the tests of the run. The first call reads them. */
+const struct suite *nodes_suite(struct nodes *n);
+/* succession.c: sets each life's `is_restarted`, and the unit of each server. Call before clusters_assign. */
+void succession_mark(struct nodes *n);
 /* clusters.c: sets each life's `group`, from 1. Returns how many there are. */
 uint32_t clusters_assign(struct life **life, size_t count);
 
+/* Whether its first sample shows no more than a new node has. */
+bool life_has_started_empty(const struct life *l);
 bool lives_share_test(const struct life *a, const struct life *b);
 /* Whether two lives may be in one cluster, as far as their groups and tests say. */
 bool lives_are_related(const struct life *a, const struct life *b);

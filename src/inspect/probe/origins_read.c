@@ -191,7 +191,7 @@ static void span_replay(struct reading *r)
     r->is_whole = session_run(&r->run, wanted, &client, &ignored);
 
     origins_prune(&n);
-    restarts_mark(&n);
+    succession_mark(&n);
     clusters_assign(n.life, n.lives);
     moves_find(&n);
     origins_fini(&r->span.origins);

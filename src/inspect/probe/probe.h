@@ -66,5 +66,8 @@ enum probe_note_kind {
 
 /* What the probes left unchecked, one line each; to be freed. */
 char *probe_notes(struct store *s, enum probe_note_kind kind);
+/* Each test of the suite on which the probes gave up. A `unit` of 0 stands for all that the process ran. */
+typedef void (*probe_give_up_fn)(void *context, uint32_t process, uint32_t unit, const char *reason);
+void probe_give_ups_each(struct store *s, probe_give_up_fn each, void *context);
 
 #endif

@@ -28,6 +28,8 @@ struct thread_origin {
 struct tests {
     struct store *store;
     const struct store_process *process;
+    const struct suite *suite; /* NULL unless the process runs some of its tests */
+    struct test_scope printed; /* the latest that was asked for */
     struct sites hook[HOOKS];
     struct test **test;
     size_t count;
@@ -48,13 +50,15 @@ static void hook_set(struct tests *t, struct session *s, enum hook hook, bool is
         session_add(s, &t->hook[hook].site[i], is_after, &t->hook[hook]);
 }
 
-struct tests *tests_create(struct session *s, struct program *p, struct store *store,
+struct tests *tests_create(struct session *s, struct program *p, struct store *store, const struct suite *suite,
                            const struct store_process *process)
 {
     struct tests *t = xcalloc(1, sizeof *t);
     t->store = store;
     t->process = process;
-    if (p->go) {
+    if (suite && suite_has_program(suite, process->number)) {
+        t->suite = suite;
+    } else if (p->go) {
         resolve_place(p, "tRunner(t *T, f pointer)", "testing", NULL, &t->hook[HOOK_GO_TEST]);
         resolve_place(p, "(*T).Run(t *T, ...)", "testing", NULL, &t->hook[HOOK_GO_SUBTEST_ENDED]);
         resolve_place(p, "(*T).Parallel(t *T)", "testing", NULL, &t->hook[HOOK_GO_PARALLEL]);
@@ -258,9 +262,23 @@ bool tests_hit(struct tests *t, const void *cookie, struct hit *h)
     return true;
 }
 
+static const struct test_scope *printed_scope(struct tests *t, const struct hit *h)
+{
+    const struct suite_test *test = suite_test_at(t->suite, t->process->number, h->event);
+    if (!test || !suite_is_in_program(t->suite, t->process->number, test))
+        return NULL;
+    if (t->printed.unit != test->number) {
+        t->printed = (struct test_scope){.run = test->number, .unit = test->number, .is_printed = true};
+        text_copy(test->name, t->printed.name, sizeof t->printed.name);
+    }
+    return &t->printed;
+}
+
 const struct test_scope *tests_scope(struct tests *t, const struct hit *h)
 {
     static const struct test_scope outside = {0};
+    if (t && t->suite)
+        return printed_scope(t, h) ?: &outside;
     if (!t || !t->count)
         return &outside;
     const struct test *test = h->program->go ? map_get(&t->by_task, h->task) : thread_test(t, h->thread, h->event);

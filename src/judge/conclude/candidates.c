@@ -186,7 +186,7 @@ bool rule_claim(const struct verdict *v, struct claim *out)
     if (v->cause.explains_crash || verdict_is_rule_under_faults(v))
         return true;
     const bool has_failed = verdict_has_failed(v) || hangs_event(v->hangs);
-    if (has_failed && v->cause.rule_break->is_lasting && !v->is_after_failure)
+    if (has_failed && v->cause.rule_break->is_lasting && !v->is_after_failure && !v->is_rule_apart)
         return true;
     return !has_failed;
 }

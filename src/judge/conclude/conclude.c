@@ -53,6 +53,7 @@
 #include "verdict/last_steps.h"
 #include "verdict/names.h"
 #include "verdict/observed.h"
+#include "verdict/test_checks.h"
 
 #define OBSERVERS_MOST 8
 #define CUTS_APART (60 * SECOND) /* at most, for runs that are copied one after another */
@@ -156,10 +157,11 @@ static bool members_reach_end(const struct conclusion *c)
 }
 
 /* A server may take longer to shut down than the recorder waits. Nothing that matters is missing then. */
-static void state_read(struct conclusion *c, struct store *s)
+static void state_read(struct conclusion *c, const struct conclusion_run *run)
 {
+    struct store *s = run->store;
     store_fact(s, "state", c->state, sizeof c->state);
-    if (c->failure.stop == STOP_SERVERS && members_reach_end(c)) {
+    if ((c->failure.stop == STOP_SERVERS && members_reach_end(c)) || pass_has_only_leftovers(c, run)) {
         text_copy("complete", c->state, sizeof c->state);
         for (size_t i = 0; i < c->model->nodes; i++)
             c->model->node[i].complete = true;
@@ -201,7 +203,7 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         if (conclusion_is_red(c) || c->model->findings)
             cause_drop_lucky_reads(c->model);
         c->end = end_of(c, run);
-        state_read(c, run->store);
+        state_read(c, run);
         const bool has_inside_faults = inside_has_faults(run->store);
         if (has_inside_faults)
             inside_pardon(c->model);
@@ -548,7 +550,7 @@ static bool read_rest(struct conclusion *c, const struct conclusion_run *run, un
     if (good && (wanted & CONCLUSION_ACCOUNT) && !(wanted & CONCLUSION_QUIET))
         checked_conclude(c, run);
     if (good && (wanted & CONCLUSION_ACCOUNT))
-        c->verdict.is_violation_apart = subject_excludes_violation(c, run);
+        subject_separate(c, run);
     if (good && !c->is_familiar && !verdict_is_unplanned(&c->verdict) && !c->verdict.exhaustion) {
         good = hangs_conclude(c, run, wanted, e);
         choose_failure(c);
@@ -652,6 +654,8 @@ void verdict_fini(struct verdict *v)
     v->states = NULL;
     clues_free(v->clues);
     v->clues = NULL;
+    test_checks_free(v->tests);
+    v->tests = NULL;
     stalls_free(v->stalls);
     v->stalls = NULL;
     last_steps_free(v->last_steps);

@@ -18,6 +18,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
+#include "verdict/test_checks.h"
 
 #define STORED_OTHERS "other_fingerprints"
 #define GO_PANICKED W_EXITCODE(2, 0)
@@ -136,11 +137,12 @@ static bool may_have_failed(const struct conclusion_run *run, const struct troub
     return !t->until || test_begin(run, item) <= t->until + GO_ROUNDING;
 }
 
-bool failed_test_may_use(const struct conclusion_run *run, const struct failure_item *item,
-                         const struct raft_cluster *cluster, const struct step_at *last)
+bool failed_test_may_use(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
+                         size_t cluster, const struct step_at *last)
 {
-    const struct trouble activity = {.process = last->process, .until = last->time, .test = raft_cluster_test(cluster)};
-    return !item || may_have_failed(run, &activity, item);
+    const struct trouble activity = {
+        .process = last->process, .until = last->time, .test = raft_cluster_test(&c->model->cluster[cluster])};
+    return !test_checks_exclude(c->verdict.tests, cluster, item) && (!item || may_have_failed(run, &activity, item));
 }
 
 /* The first test that failed after the trouble. A test in its process is preferred, since programs run side by side. */
@@ -177,6 +179,8 @@ static const struct failure_item *test_of_finding(const struct conclusion *c, co
                         .from = event_time(run, first->process, first->sequence),
                         .test = raft_cluster_test(&c->model->cluster[f->cluster]),
                         .excluded = excluded};
+    for (const struct failure_item *item = c->failure.item; item < c->failure.item + c->failure.items; item++)
+        t.excluded |= test_checks_exclude(c->verdict.tests, f->cluster, item) ? item_bit(c, item) : 0;
     for (const struct raft_side *side = f->side; side < f->side + f->sides; side++) {
         const uint64_t time = side->witnesses ? event_time(run, side->witness->process, side->witness->sequence) : 0;
         t.until = MAX(t.until, time);
@@ -323,7 +327,8 @@ static void violations_add(struct conclusion *c, const struct conclusion_run *ru
         if (i == c->verdict.finding->cluster || !cluster_violation_make(v, c, run, i, GRADE_SEEN))
             continue;
         const struct failure_item *item = test_of_finding(c, run, v->finding, *explained);
-        if (item && may_share_test(c, i) && !test_begin(run, item) && !text_starts(c->model->cluster[i].id, "Test"))
+        const bool is_known = text_starts(c->model->cluster[i].id, "Test") || test_checks_find(c->verdict.tests, item);
+        if (item && !is_known && may_share_test(c, i) && !test_begin(run, item))
             item = NULL;
         *explained |= item_bit(c, item);
         violation_add(c, v, item);
@@ -427,7 +432,8 @@ bool failed_tests_exclude_violation(const struct conclusion *c, const struct con
     if (!verdict_first(v->finding) || test_of_violation(c, run))
         return false;
     const bool has_failed_test = c->failure.items && is_test(c, run, c->failure.item);
-    return has_failed_test || v->is_after_failure || has_violation_passed(c, run);
+    const bool has_test_passed = test_checks_exclude(v->tests, v->finding->cluster, NULL);
+    return has_failed_test || has_test_passed || v->is_after_failure || has_violation_passed(c, run);
 }
 
 static void others_restore(struct verdict *v, struct store *s)

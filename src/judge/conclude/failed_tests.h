@@ -35,8 +35,8 @@ void failed_tests_alias(struct conclusion *c, const struct conclusion *old);
 /* Drops the aliases of the first failure that name another failure of the run. */
 void failed_tests_separate(struct conclusion *c);
 /* False if the cluster, whose last step is given, is known to be another test's. Accepts NULL for `item`. */
-bool failed_test_may_use(const struct conclusion_run *run, const struct failure_item *item,
-                         const struct raft_cluster *cluster, const struct step_at *last);
+bool failed_test_may_use(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
+                         size_t cluster, const struct step_at *last);
 /* Whether it is only the fingerprint of the failure that the account tells, which follows a violation. */
 bool failed_test_is_told(const struct verdict *v, const struct failed_test *t);
 /* One line that says what failed; to be freed. */

@@ -4,7 +4,43 @@
 
 #include "cause/library.h"
 #include "conclude/failed_tests.h"
+#include "store/process_ends.h"
+#include "suite/suite.h"
 #include "util/alloc.h"
+#include "util/text.h"
+
+/* A test of a suite may forget to stop a server. All tests have ended then, unlike after a script that only starts a
+ * cluster. */
+bool pass_has_only_leftovers(const struct conclusion *c, const struct conclusion_run *run)
+{
+    if (!text_is(c->state, "incomplete") || c->failure.failed || c->failure.command.end != FAILURE_END_EXIT)
+        return false;
+
+    struct suite suite;
+    size_t leftovers = 0;
+    size_t others = 0;
+    suite_read(&suite, run->store);
+    for (const struct store_process *p = run->process; p < run->process + run->processes; p++) {
+        if (p->complete)
+            continue;
+        const struct suite_test *test = suite_test_at(&suite, p->number, 0);
+        const bool has_outlived = p->incomplete_reason && text_is(p->incomplete_reason, OUTLIVED_REASON);
+        const bool is_leftover = has_outlived && test && !suite_test_is_red(test);
+        leftovers += is_leftover;
+        others += !is_leftover;
+    }
+    suite_fini(&suite);
+    return leftovers && !others;
+}
+
+/* In a run that counts as complete. */
+static void leftovers_note(struct verdict *v)
+{
+    for (const struct store_process *p = v->process; p < v->process + v->processes; p++) {
+        if (!p->complete && p->incomplete_reason && text_is(p->incomplete_reason, OUTLIVED_REASON))
+            verdict_gap_add(v, GAP_LEFT_RUNNING, "%s after the last test: its own test left it running", p->node);
+    }
+}
 
 void pass_end_note(struct conclusion *c, struct store *s)
 {
@@ -15,6 +51,9 @@ void pass_end_note(struct conclusion *c, struct store *s)
         verdict_gap_set(v, GAP_INCOMPLETE, reason);
         free(reason);
     }
+
+    if (conclusion_is_complete(c) && c->failure.stop != STOP_SERVERS)
+        leftovers_note(v);
 
     /* A repaired run has all that its nodes did, but nobody saw how its test ended. */
     if (conclusion_is_complete(c) && c->exit_status < 0 && store_fact(s, "repaired", NULL, 0))

@@ -10,5 +10,7 @@ void pass_decide(struct conclusion *c);
 void pass_end_note(struct conclusion *c, struct store *s);
 /* Like pass_decide, but a pass also needs a test that ran to its end. That may take a replay. */
 void pass_conclude(struct conclusion *c, const struct conclusion_run *run, const struct completion_query *q);
+/* Whether the run is incomplete only because tests that passed have left processes running. */
+bool pass_has_only_leftovers(const struct conclusion *c, const struct conclusion_run *run);
 
 #endif

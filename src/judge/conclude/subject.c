@@ -1,12 +1,14 @@
 #include "conclude/subject.h"
 
 #include "account/account.h"
+#include "cause/cause.h"
 #include "clients/checked.h"
 #include "conclude/failed_tests.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
 #include "stall/stuck.h"
 #include "verdict/last_steps.h"
+#include "verdict/test_checks.h"
 
 static bool precedes_violation(const struct moment *m, const struct conclusion_run *run, const struct verdict *v)
 {
@@ -40,7 +42,7 @@ static bool cannot_explain_answer(const struct conclusion_run *run, const struct
     return precedes_violation(&(struct moment){.source = MOMENT_CALL, .at = *answer}, run, v);
 }
 
-bool subject_excludes_violation(const struct conclusion *c, const struct conclusion_run *run)
+static bool excludes_violation(const struct conclusion *c, const struct conclusion_run *run)
 {
     const struct verdict *v = &c->verdict;
     if (!v->finding)
@@ -56,6 +58,47 @@ bool subject_excludes_violation(const struct conclusion *c, const struct conclus
 
     const bool do_tests_count = c->failure.failed && !v->has_inside_faults;
     return do_tests_count && failed_tests_exclude_violation(c, run);
+}
+
+/* The first broken rule of a suite may be in a test that passed. The breaks of a test follow each other. */
+static void rule_separate(struct conclusion *c)
+{
+    struct verdict *v = &c->verdict;
+    const struct failure_item *item = c->failure.items ? c->failure.item : NULL;
+    const struct raft_break *told = v->cause.rule_break;
+    if (!told || v->finding || v->cause.explains_crash || !test_checks_exclude(v->tests, told->cluster, item))
+        return;
+
+    struct raft_model *m = c->model;
+    struct raft_break *const all = m->rule_break;
+    const size_t count = m->breaks;
+    size_t first = 0;
+    while (first < count && test_checks_exclude(v->tests, all[first].cluster, item))
+        first++;
+    size_t end = first;
+    while (end < count && !test_checks_exclude(v->tests, all[end].cluster, item))
+        end++;
+    v->is_rule_apart = first == end;
+    if (v->is_rule_apart)
+        return;
+
+    m->rule_break += first;
+    m->breaks = end - first;
+    cause_find(&v->cause, m, NULL, NULL);
+    m->rule_break = all;
+    m->breaks = count;
+}
+
+void subject_separate(struct conclusion *c, const struct conclusion_run *run)
+{
+    struct verdict *v = &c->verdict;
+    v->tests = v->autopsy ? NULL : test_checks_read(v, run->store);
+    v->is_violation_apart = excludes_violation(c, run);
+    const struct raft_break *before = v->cause.rule_break;
+    if (c->failure.failed && !v->has_inside_faults)
+        rule_separate(c);
+    if (v->cause.rule_break != before)
+        v->is_after_failure = subject_precedes(c, run, v);
 }
 
 /* The node with the last step of a cluster; -1 if the cluster has no steps. */
@@ -85,7 +128,7 @@ const struct raft_cluster *subject_cluster(const struct conclusion *c, const str
     for (size_t i = 0; i < c->model->clusters; i++) {
         const struct raft_cluster *cluster = &c->model->cluster[i];
         const struct node_steps *n = last_steps_of(v->last_steps, latest_node(v, i));
-        if (!n || !failed_test_may_use(run, v->account->item, cluster, &n->end))
+        if (!n || !failed_test_may_use(c, run, v->account->item, i, &n->end))
             continue;
         if (stuck >= 0 && c->model->node[stuck].cluster == i)
             return cluster;

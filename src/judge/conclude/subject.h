@@ -7,8 +7,8 @@
 
 /* Whether the command failed before the broken rule of `v`, or else before its violation. */
 bool subject_precedes(const struct conclusion *c, const struct conclusion_run *run, const struct verdict *v);
-/* Whether the violation that names the run cannot have failed the command. */
-bool subject_excludes_violation(const struct conclusion *c, const struct conclusion_run *run);
+/* Reads the run's tests, and sets apart a violation or a broken rule that cannot have failed the command. */
+void subject_separate(struct conclusion *c, const struct conclusion_run *run);
 /* The value for verdict.failed_cluster. It needs the account and the stalls. */
 const struct raft_cluster *subject_cluster(const struct conclusion *c, const struct conclusion_run *run);
 

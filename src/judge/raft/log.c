@@ -356,7 +356,9 @@ void log_commit_slot(struct step *s, struct raft_slot *slot, enum raft_how how, 
         return;
     if (slot->committed.how == RAFT_HOW_NONE) {
         s->model->committed++;
-        s->model->compared += v->committed.how != RAFT_HOW_NONE && v->committed.node != w.node;
+        const bool is_compared = v->committed.how != RAFT_HOW_NONE && v->committed.node != w.node;
+        s->model->compared += is_compared;
+        s->cluster->compared += is_compared;
     }
     slot->committed = w;
     if (v->committed.how == RAFT_HOW_NONE || v->committed.node == w.node || (w.exact && !v->committed.exact))

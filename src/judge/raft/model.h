@@ -171,6 +171,7 @@ struct raft_cluster {
     size_t live, settle_at;    /* variants in `entries`; that many are looked at again */
     struct raft_settled settled; /* the rest */
     uint64_t committed;        /* highest index that a node was known to have committed */
+    uint64_t compared;         /* its part of raft_model.compared */
     struct raft_term *term;    /* sorted by term */
     size_t terms;
     struct raft_peer *peer;

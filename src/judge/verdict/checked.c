@@ -220,7 +220,8 @@ static struct situation cause_situation(const struct verdict *v)
     if (!b)
         return (struct situation){0};
     const bool may_harm = b->spoils != RAFT_SPOILS_NOTHING && !b->harmless && !b->is_latent && !*b->library;
-    const bool is_suspect = !v->is_after_failure && (may_harm || b->is_lasting || v->cause.explains_crash);
+    const bool is_apart = v->is_after_failure || v->is_rule_apart;
+    const bool is_suspect = !is_apart && (may_harm || b->is_lasting || v->cause.explains_crash);
     switch (v->claims.failure) {
     case CLAIM_VIOLATION:
     case CLAIM_RULE: return b->situation;

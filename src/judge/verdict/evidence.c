@@ -113,13 +113,18 @@ static void sight_add(struct evidence *evidence, const struct raft_observation *
     while (evidence->nodes <= (size_t)seen->node)
         *ARRAY_ADD(evidence->node, evidence->nodes) = (struct node_sight){0};
 
-    /* The model also infers commits and members, from messages and from entries. */
     unsigned sight = fact_sight(fact);
+    struct node_sight *own = &evidence->node[seen->node];
+    if (sight || !own->first.process) {
+        own->last = (struct node_fact){fact->process, fact->sequence, fact->time};
+        own->first = own->first.process ? own->first : own->last;
+    }
+
+    /* The model also infers commits and members, from messages and from entries. */
     sight |= n->commit ? SIGHT_COMMITS : 0;
     sight |= n->book.configurations ? SIGHT_MEMBERS : 0;
     sight |= fact->written || fact->durable ? SIGHT_DISK : 0;
 
-    struct node_sight *own = &evidence->node[seen->node];
     const unsigned news = sight & ~own->all;
     if (news) {
         own->all |= news;

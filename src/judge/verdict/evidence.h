@@ -9,10 +9,16 @@
 enum sight_source { FROM_MESSAGES, FROM_FILES, FROM_MARKS, FROM_PROBES, FROM_LINES, SIGHT_SOURCES };
 extern const char *const sight_source_ids[SIGHT_SOURCES];
 
+struct node_fact {
+    uint32_t process; /* 0: there is no such fact */
+    uint64_t sequence, time;
+};
+
 /* What DRD saw of one node. All sets are bits of enum raft_sight. */
 struct node_sight {
     unsigned all;
     unsigned from[SIGHT_SOURCES]; /* by the source that showed each kind of fact first */
+    struct node_fact first, last; /* The last one showed something of Raft, if any did. */
 };
 
 struct evidence {

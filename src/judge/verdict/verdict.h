@@ -116,6 +116,8 @@ struct verdict {
     struct account *account; /* owned: what is told of a command that failed (conclusion_read); NULL: not asked for */
     struct failed_test *other; /* owned (conclusion_read): the failures that this verdict does not explain */
     size_t others;
+    struct test_checks *tests; /* owned (conclusion_read); NULL: the run shows no tests, or no account is wanted */
+    bool is_rule_apart;        /* There is no finding, and the rule was broken in a test that did not fail. */
     struct stalls *stalls; /* owned (conclusion_read); NULL: there is none */
     struct clues *clues; /* owned (conclusion_read); NULL: there are none */
     struct compared_states *states; /* owned (conclusion_read); NULL: the nodes' data were not compared */

@@ -12,7 +12,7 @@
 #define WEIGHT_AROUND 40
 
 /* Without the signs that runners put between names: "TestRing.test_a", "TestRing::test_a". Walks from the end. */
-bool choose_same_test(const char *a, const char *b)
+bool failure_same_test(const char *a, const char *b)
 {
     static const char signs[] = "/.: \\#()";
     size_t i = strlen(a), j = strlen(b);
@@ -112,7 +112,7 @@ int choose_compare(const void *one, const void *other)
 
 static void fill(struct failure_item *to, const struct failure_item *from)
 {
-    if (strlen(from->test) > strlen(to->test) && (!to->test[0] || choose_same_test(from->test, to->test)))
+    if (strlen(from->test) > strlen(to->test) && (!to->test[0] || failure_same_test(from->test, to->test)))
         memcpy(to->test, from->test, sizeof to->test);
     if (!to->message[0]) {
         memcpy(to->message, from->message, sizeof to->message);
@@ -130,7 +130,7 @@ static void fill(struct failure_item *to, const struct failure_item *from)
 static bool is_same(const struct failure_item *a, const struct failure_item *b)
 {
     if (a->test[0] && b->test[0])
-        return choose_same_test(a->test, b->test) || is_parent(b->test, a->test);
+        return failure_same_test(a->test, b->test) || is_parent(b->test, a->test);
     return same_words(a->message, b->message) || same_words(b->message, a->message);
 }
 

@@ -191,7 +191,7 @@ const struct failure_panic *failure_next_panic(const struct failure *f, const st
 {
     for (size_t i = after ? (size_t)(after - f->panic) + 1 : 0; item->panic && i < f->panics; i++) {
         const struct failure_item *other = &f->panic[i].item;
-        const bool is_of_test = !strcmp(other->test, item->test) || choose_same_test(other->test, item->test);
+        const bool is_of_test = !strcmp(other->test, item->test) || failure_same_test(other->test, item->test);
         if (i + 1 == item->panic || (other->process == item->process && is_of_test))
             return &f->panic[i];
     }

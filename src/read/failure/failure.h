@@ -216,6 +216,8 @@ bool failure_read_by(struct failure *f, struct store *s, const struct store_proc
 /* The same for the output of one process that failed. */
 void failure_read_text(struct failure *f, const char *text);
 void failure_fini(struct failure *f);
+/* Runners spell one test in several ways: "TestRing.test_a", "ring.py::TestRing::test_a". */
+bool failure_same_test(const char *a, const char *b);
 /* The item of the test that a further error or a mistaken line belongs to. */
 const struct failure_item *failure_first_of_test(const struct failure *f, const struct failure_item *other);
 /* NULL unless the item is a data race, and both accesses are known. Accepts NULL. */

@@ -68,8 +68,6 @@ bool kill_notice_is_harmless(const struct failure *f, const struct endings *n, i
 /* Returns the weight of the first item. */
 int choose_items(struct failure *f, struct said_failure *found, size_t count, const struct endings *n);
 int choose_compare(const void *one, const void *other); /* of struct said_failure, for qsort */
-/* Runners spell one test in several ways: "TestRing.test_a", "ring.py::TestRing::test_a". */
-bool choose_same_test(const char *a, const char *b);
 
 /* ---- said.c, found.c ---- */
 

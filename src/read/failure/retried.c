@@ -22,7 +22,7 @@ static bool is_part(const char *part, const char *test)
 static bool has_name(const struct retried_names *list, const char *test)
 {
     for (size_t i = 0; i < list->count; i++) {
-        if (choose_same_test(list->name[i], test) || is_part(list->name[i], test) || is_part(test, list->name[i]))
+        if (failure_same_test(list->name[i], test) || is_part(list->name[i], test) || is_part(test, list->name[i]))
             return true;
     }
     return false;

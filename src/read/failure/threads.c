@@ -59,7 +59,7 @@ void threads_collect(struct said *w)
     for (struct said_failure *f = w->found; f < w->found + w->founds; f++) {
         const bool is_thrown = f->item.kind == FAILURE_EXCEPTION || f->item.kind == FAILURE_ASSERTION;
         const bool is_logged = is_thrown && f->has_frames && !*f->item.test;
-        const bool is_failed_test = !f->item.has_test_by_thread && choose_same_test(f->thread, f->item.test);
+        const bool is_failed_test = !f->item.has_test_by_thread && failure_same_test(f->thread, f->item.test);
         const bool is_panic = f->raised.line && !is_failed_test;
         if (!f->weight || f->is_collected || !(f->ends_thread || is_panic || is_logged))
             continue;

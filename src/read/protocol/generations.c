@@ -1,5 +1,6 @@
 #include "protocol/generations.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "util/alloc.h"
@@ -16,7 +17,7 @@ struct progress {
 
 struct printer {
     struct progress first, latest;
-    uint64_t line; /* the number of its latest line */
+    uint64_t first_line, line; /* the numbers of its first and its latest line */
 };
 
 struct printing_process {
@@ -26,7 +27,12 @@ struct printing_process {
 
     /* A generation may have begun. That is certain when the next one may begin, or when the run ends. */
     uint64_t open_line;
-    size_t losses; /* since then; 0: none is open */
+    size_t losses;     /* since then; 0: none is open */
+    bool is_announced; /* A runner has shown its beginning. */
+
+    uint32_t test;
+    bool has_progress;  /* A node has printed another state than its first. */
+    uint64_t newcomers; /* 1 + the line from which only new nodes have printed; 0: another node has printed since */
 };
 
 static struct progress progress_of(const struct state_line *line)
@@ -53,32 +59,58 @@ static void generation_open(struct printing_process *own, uint64_t line)
         *ARRAY_ADD(own->beginning, own->beginnings) = own->open_line;
     own->open_line = line;
     own->losses = 1;
+    own->is_announced = false;
 }
 
-void generations_see(struct generations *all, uint32_t process, const struct state_line *line)
+static struct printing_process *process_get(struct generations *all, uint32_t process)
 {
-    const uint64_t number = all->lines++;
     struct printing_process *own = map_get(&all->processes, process);
     if (!own) {
         own = xcalloc(1, sizeof *own);
         map_put(&all->processes, process, own);
     }
+    return own;
+}
+
+void generations_see_test(struct generations *all, uint32_t process, uint32_t test)
+{
+    struct printing_process *own = process_get(all, process);
+    assert(test);
+    if (own->test && own->test != test) {
+        generation_open(own, all->lines);
+        own->losses = LOSSES_LEAST;
+        own->is_announced = true;
+    }
+    own->test = test;
+}
+
+void generations_see(struct generations *all, uint32_t process, const struct state_line *line)
+{
+    const uint64_t number = all->lines++;
+    struct printing_process *own = process_get(all, process);
     struct progress now = progress_of(line);
     struct printer *p = map_get(&own->printers, map_text_key(line->id));
     if (!p) {
-        map_put(&own->printers, map_text_key(line->id), xmemdup(&(struct printer){now, now, number}, sizeof *p));
+        map_put(&own->printers, map_text_key(line->id),
+                xmemdup(&(struct printer){now, now, number, number}, sizeof *p));
+        if (!own->newcomers && own->has_progress)
+            own->newcomers = number + 1;
         return;
     }
     now.term = line->has[STATE_TERM] ? now.term : p->latest.term;
     now.commit = line->has[STATE_COMMIT] ? now.commit : p->latest.commit;
 
     const bool is_first_since = own->losses && p->line < own->open_line;
-    if (is_first_since && !is_like_first(p, &now))
+    const bool goes_on = !is_like_first(p, &now) && !(own->is_announced && has_lost(p, &now));
+    if (is_first_since && goes_on)
         own->losses = 0;
     else if (is_first_since)
         own->losses += has_lost(p, &now);
     else if (has_lost(p, &now) && is_like_first(p, &now))
-        generation_open(own, number);
+        generation_open(own, own->newcomers ? own->newcomers - 1 : number); /* The next test may have more nodes. */
+    own->has_progress |= !is_like_first(p, &now);
+    if (p->first_line + 1 < own->newcomers || !is_like_first(p, &now))
+        own->newcomers = 0;
     p->latest = now;
     p->line = number;
 }

@@ -12,9 +12,10 @@
 #include "protocol/watch.h"
 #include "store/redact.h"
 #include "store/watch_setting.h"
+#include "suite/suite.h"
 #include "util/alloc.h"
 
-#define VERSION "3." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
+#define VERSION "4." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
 #define WARNINGS_FACT "state_warnings"
 #define OMISSIONS_FACT "watch_omissions"
 #define GAP_LINES 3   /* Two threads that print at once spoil two lines, and the next line makes up for those. */
@@ -46,6 +47,9 @@ struct gap {
 };
 
 struct pass {
+    struct store *store;
+    struct suite suite;
+    bool has_suite; /* It has been read. */
     const struct store_process *process;
     size_t processes;
     struct state_tails tails;
@@ -196,6 +200,19 @@ static void line_use(struct pass *p, const struct output_line *out, const char *
     state_nodes_see(&p->nodes, &out->at, &p->line);
 }
 
+/* Only a process with several nodes can hold the clusters of several tests. */
+static void survey_see(struct pass *p, const struct flow_at *at, const struct state_line *line)
+{
+    if (!p->has_suite && map_get(&p->survey.shared, at->process)) {
+        suite_read(&p->suite, p->store);
+        p->has_suite = true;
+    }
+    const struct suite_test *test = suite_test_at(&p->suite, at->process, at->sequence);
+    if (test)
+        generations_see_test(&p->survey.generations, at->process, test->number);
+    state_survey_see(&p->survey, at->process, line);
+}
+
 static void line_see(void *context, const struct output_line *out)
 {
     struct pass *p = context;
@@ -219,7 +236,7 @@ static void line_see(void *context, const struct output_line *out)
     if (p->nodes.survey) {
         line_use(p, out, refusal);
     } else if (!refusal) {
-        state_survey_see(&p->survey, process, &p->line);
+        survey_see(p, &out->at, &p->line);
         p->survey.is_buffered |= out->is_buffered;
     }
 }
@@ -230,7 +247,7 @@ static void watched_line_see(void *context, const struct flow_at *at, struct sta
     const struct store_process *process = store_process_find(p->process, p->processes, at->process);
     if (!p->nodes.survey) {
         if (is_usable)
-            state_survey_see(&p->survey, at->process, line);
+            survey_see(p, at, line);
         return;
     }
 
@@ -408,7 +425,7 @@ bool state_derive(struct store *s)
 {
     unsigned long flags;
     struct store_process *process;
-    struct pass p = {0};
+    struct pass p = {.store = s};
     assert(!derived_is_hidden(s));
     if (flags_load(s, &flags) || !store_processes(s, &process, &p.processes, NULL))
         return false;
@@ -426,6 +443,7 @@ bool state_derive(struct store *s)
 
     state_nodes_fini(&p.nodes);
     state_survey_fini(&p.survey);
+    suite_fini(&p.suite);
     state_line_fini(&p.line);
     watch_fini(&p.watch);
     map_fini(&p.senders);

@@ -16,6 +16,7 @@
 struct stored_file {
     char *path;
     uint32_t writer[WRITERS_KEPT]; /* the latest first; 0 if unused */
+    uint32_t syncer;               /* the latest; 0: none */
 };
 
 struct storage_pass {
@@ -53,20 +54,29 @@ static bool may_be_one_node(const struct store_process *writer, const struct sto
     return writer->end && writer->end <= reader->start;
 }
 
-static void link_add(struct storage_pass *pass, uint32_t writer, uint32_t reader)
+static bool is_new_link(const struct storage_pass *pass, const struct storage_link *known, size_t count,
+                        struct storage_link link)
+{
+    const struct store_process *from = store_process_find(pass->process, pass->processes, link.writer);
+    const struct store_process *to = store_process_find(pass->process, pass->processes, link.reader);
+    bool are_named = from && to && from->node && to->node;
+    if (link.writer == link.reader || !are_named || !may_be_one_node(from, to))
+        return false;
+
+    for (size_t i = count; i-- > 0;) {
+        if (known[i].writer == link.writer && known[i].reader == link.reader)
+            return false;
+    }
+    return true;
+}
+
+static void heir_see(struct storage_pass *pass, const char *path, uint32_t process)
 {
     struct storage_links *links = pass->links;
-    const struct store_process *from = store_process_find(pass->process, pass->processes, writer);
-    const struct store_process *to = store_process_find(pass->process, pass->processes, reader);
-    bool are_named = from && to && from->node && to->node;
-    if (!are_named || !may_be_one_node(from, to))
-        return;
-
-    for (size_t i = links->count; i-- > 0;) {
-        if (links->link[i].writer == writer && links->link[i].reader == reader)
-            return;
-    }
-    *ARRAY_ADD(links->link, links->count) = (struct storage_link){writer, reader};
+    const struct stored_file *file = map_get(&pass->files, map_text_key(path));
+    const struct storage_link link = {file ? file->syncer : 0, process};
+    if (link.writer && is_new_link(pass, links->heir, links->heirs, link))
+        *ARRAY_ADD(links->heir, links->heirs) = link;
 }
 
 /* An open file keeps its old path if its directory is renamed, as etcd's wal.tmp is. So only the first write counts.
@@ -76,6 +86,7 @@ static void open_file_own(struct storage_pass *pass, struct flow_file *file, uin
     if ((uintptr_t)file->user == process)
         return;
     file->user = (void *)(uintptr_t)process;
+    heir_see(pass, file->path, process);
     file_own(pass, file->path, process);
 }
 
@@ -93,11 +104,22 @@ static void on_read(void *context, const struct flow_read *read)
 
     const struct stored_file *file = map_get(&pass->files, map_text_key(read->file->path));
     for (size_t i = 0; file && i < WRITERS_KEPT && file->writer[i]; i++) {
-        if (file->writer[i] != read->at.process)
-            link_add(pass, file->writer[i], read->at.process);
+        const struct storage_link link = {file->writer[i], read->at.process};
+        if (is_new_link(pass, pass->links->link, pass->links->count, link))
+            *ARRAY_ADD(pass->links->link, pass->links->count) = link;
     }
+    heir_see(pass, read->file->path, read->at.process);
     if (!read->read_only) /* Writes through a shared mapping show in no system call. */
         open_file_own(pass, read->file, read->at.process);
+}
+
+static void on_synced(void *context, struct flow_file *synced, uint64_t number, const struct flow_at *at)
+{
+    struct storage_pass *pass = context;
+    struct stored_file *file = synced->named ? map_get(&pass->files, map_text_key(synced->path)) : NULL;
+    (void)number;
+    if (file && file->writer[0] == at->process)
+        file->syncer = at->process;
 }
 
 static void on_removed(void *context, const char *path, const struct flow_at *at)
@@ -160,6 +182,7 @@ static bool streams_read(struct storage_pass *pass, struct store *run, struct dr
     const struct flow_handler handler = {.context = pass,
                                          .written = on_written,
                                          .read = on_read,
+                                         .synced = on_synced,
                                          .resized = on_resized,
                                          .renamed = on_renamed,
                                          .removed = on_removed};
@@ -232,5 +255,6 @@ bool storage_links_copy(struct store *run, struct store *redacted, struct drd_er
 void storage_links_fini(struct storage_links *links)
 {
     free(links->link);
+    free(links->heir);
     *links = (struct storage_links){0};
 }

@@ -13,6 +13,10 @@ struct storage_link {
 struct storage_links {
     struct storage_link *link;
     size_t count;
+    /* The `reader` has read or written a file that the writer had synced. That was state, and no pid file or log of
+     * messages. A redacted run has none of these. */
+    struct storage_link *heir;
+    size_t heirs;
     bool is_known; /* false for a redacted run that does not store its links */
 };
 

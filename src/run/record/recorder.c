@@ -36,6 +36,7 @@
 #include "store/own_probes.h"
 #include "store/passed.h"
 #include "store/pack.h"
+#include "store/process_ends.h"
 #include "store/states_option.h"
 #include "store/watch_setting.h"
 #include "trace/mailbox.h"
@@ -1048,7 +1049,7 @@ static bool close_run(struct recorder *r, struct recorder_result *result, struct
                 spool_state(&r->spool, r->active[i]) == SPOOL_RUNNING;
     note_statuses(r);
     snprintf(text, sizeof text, "%d", result->exit_code);
-    if (!finish_run(&r->lanes, lane_alive, "it was still running when the recorded command ended", &result->summary, e) ||
+    if (!finish_run(&r->lanes, lane_alive, OUTLIVED_REASON, &result->summary, e) ||
         !store_fact_set(r->store, "exit_status", text, e) || !command_note(r, e))
         return false;
     if (r->options->parent && !commit_settle(r->store, r->options->parent, r->options->files, e))

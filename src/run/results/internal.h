@@ -8,6 +8,7 @@
 enum row_action {
     ROW_NOTHING,
     ROW_CLOSE,    /* The output of the current test ends. The actions up to ROW_SEED imply this. */
+    ROW_START,    /* The runner begins its tests. */
     ROW_FAILURES, /* The following sections are of failed tests ... */
     ROW_OTHERS,   /* ... or they are not. */
     ROW_CLASS,    /* names the class of the following tests */

@@ -172,7 +172,7 @@ static void row_apply(struct reader *r, const struct row_hit *hit, size_t line)
         r->program->is_cut_off = false;
     if (row->shows & SHOWS_SKIPPED || row->action == ROW_REASON)
         skip_note(r->all, &hit->match);
-    if (row->action >= ROW_RUNNING)
+    if (row->action >= ROW_RUNNING && r->program->runner < BY_OTHERS)
         test_see(r, row, text, line);
     else if (row->action >= ROW_CLOSE && row->action <= ROW_SEED)
         program_see(r, row, text ? text : "");
@@ -285,6 +285,29 @@ void results_tally_line(struct results_tally *tally, const char *line)
     for (enum results_runner runner = 0; runner < RESULTS_RUNNERS; runner++)
         shows |= rows_find(runner, &q).row->shows;
     tally_add(tally, line, shows);
+}
+
+struct test_line results_test_line(enum results_runner runner, const char *line, const struct match_pairs *pairs)
+{
+    const struct row_query q = {line, line, *pairs, .excluded = ROW_INSIDE | ROW_LISTED};
+    const struct row_hit hit = rows_find(runner, &q);
+    const bool is_pytest = runner == BY_PYTEST || runner == BY_PYTEST_V;
+    const struct match_text title = is_pytest ? hit.match.message : hit.match.test;
+    if (hit.row->shows & SHOWS_OPENING)
+        return (struct test_line){.kind = LINE_OPENS};
+    switch (hit.row->action) {
+    case ROW_START: return (struct test_line){.kind = LINE_OPENS};
+    case ROW_FAILURES:
+    case ROW_OTHERS:
+    case ROW_CLOSE: return (struct test_line){.kind = LINE_CLOSES};
+    case ROW_BEGIN: return (struct test_line){LINE_BEGINS, TEST_STOPPED, title};
+    case ROW_PASS: return (struct test_line){LINE_ENDS, TEST_PASSED, title};
+    case ROW_SKIP: return (struct test_line){LINE_ENDS, TEST_SKIPPED, title};
+    case ROW_FAIL: return (struct test_line){LINE_ENDS, TEST_FAILED, title};
+    case ROW_MENTION:
+        return (struct test_line){hit.row->flags & ROW_ORDERED ? LINE_ENDS : LINE_RECALLS, TEST_FAILED, title};
+    default: return (struct test_line){.kind = LINE_OTHER};
+    }
 }
 
 static void runners_read(struct reader reader[RESULTS_RUNNERS], const char *line, size_t number)

@@ -3,12 +3,28 @@
 #ifndef DRD_RESULTS_RESULTS_H
 #define DRD_RESULTS_RESULTS_H
 
+#include "results/match.h"
 #include "util/buffer.h"
 #include "util/map.h"
 
 enum test_ending { TEST_PASSED, TEST_FAILED, TEST_SKIPPED, TEST_NOT_FOUND, TEST_STOPPED };
 
-enum results_runner { BY_GOTESTSUM, BY_GO, BY_PYTEST, BY_CARGO, BY_MAVEN, BY_GRADLE, BY_OTHERS, RESULTS_RUNNERS };
+/* results_parse makes tests of the runners before BY_OTHERS. It only counts the lines of the rest. */
+enum results_runner {
+    BY_GOTESTSUM,
+    BY_GO,
+    BY_PYTEST,
+    BY_CARGO,
+    BY_MAVEN,
+    BY_GRADLE,
+    BY_OTHERS,
+    BY_PYTEST_V, /* what pytest -v prints while its tests run */
+    BY_CTEST,
+    BY_GOOGLETEST, /* cmocka and NuRaft's harness have the same kinds of lines. */
+    BY_MUNIT,
+    BY_AUTOMAKE,
+    RESULTS_RUNNERS
+};
 
 /* What a line shows, even if it names no test. */
 enum {
@@ -93,6 +109,22 @@ const struct result *results_find(const struct results *all, const char *name, e
 
 /* Counts one clean line without a prefix. This is for output of any length, since it keeps nothing. */
 void results_tally_line(struct results_tally *tally, const char *line);
+
+/* What one clean line without a prefix says about the tests of one runner. */
+struct test_line {
+    enum {
+        LINE_OTHER,
+        LINE_OPENS,
+        LINE_CLOSES,
+        LINE_BEGINS,
+        LINE_ENDS,
+        LINE_RECALLS
+    } kind; /* The last is a line of a summary. */
+    enum test_ending ending;
+    struct match_text title; /* as it was printed; `at` is NULL if the line has none */
+};
+
+struct test_line results_test_line(enum results_runner runner, const char *line, const struct match_pairs *pairs);
 
 /* Long output loses its middle. */
 void results_output_add(struct buffer *output, const char *text, size_t length);

@@ -78,7 +78,7 @@ static void each_output_names_its_failure(void **state)
         failure_input((const uint8_t *)o->text, strlen(o->text), 1 << 8, &f);
         if (f.item->line)
             snprintf(place, sizeof place, "%s:%u", f.item->file, f.item->line);
-        const bool is_of_test = *o->test ? choose_same_test(f.item->test, o->test) : !*f.item->test;
+        const bool is_of_test = *o->test ? failure_same_test(f.item->test, o->test) : !*f.item->test;
         if (!is_of_test || !strstr(f.item->message, o->words) || strcmp(place, o->place) != 0) {
             print_error("expected %s; found %s, %s, %s\n", o->words, f.item->test, f.item->message, place);
             wrong++;

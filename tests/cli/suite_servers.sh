@@ -1,0 +1,57 @@
+#!/bin/sh
+# A suite whose tests start servers: each test has its own cluster, unless the tests share one.
+# needs: pytest
+sources=$(cd "$(dirname "$0")/../nodes/probed/suite" && pwd)
+[ "$(uname -m)" = x86_64 ] || exit 77
+. "$(dirname "$0")/lib.sh"
+cc -g -o server "$sources/server.c"
+cp "$sources/drd.probes" "$sources/test_servers.py" .
+
+# explains EXIT STATUS FILTER COMMAND...: the command exits with EXIT, and drd explain with STATUS.
+explains() {
+    ending=$1 answer=$2 filter=$3
+    shift 3
+    rm -rf run.drd data*
+    expect "$ending" "$drd" simulate --seed 1 -o run.drd -- "$@"
+    expect "$answer" "$drd" explain --json --no-source --no-passing run.drd
+    jq -e "def rows: [.tests[] | \"\(.name | sub(\".*test_\"; \"\")) \(.result) \(.nodes)\"]; $filter" out >/dev/null ||
+        wrong "$*: wanted $filter"
+}
+
+pytest="/usr/bin/python3 -m pytest -p no:cacheprovider --basetemp=data"
+passing='three or restored or five or plain or skips'
+# shellcheck disable=SC2086 # The command has several words.
+{
+    explains 0 0 'rows == ["three passed 3", "restored passed 3", "five passed 5", "plain passed 0", "skips skipped 1"]' \
+        $pytest -v -s -k "$passing"
+    explains 0 0 'rows == ["three passed 3", "restored passed 3", "five passed 5", "skips skipped 1"]
+        and .unnamed_tests == 1' $pytest -q -k "$passing"
+    explains 1 1 'rows == ["unnoticed passed 3", "fails failed 3"] and (.diagnostic.title | test("test_fails"))' \
+        $pytest -k 'unnoticed or fails'
+    explains 0 1 '(.cause.text | test("after a restart")) and (.clusters | length) == 1' $pytest -v -k shared
+
+    expect 0 "$drd" record -o leak.drd -- $pytest -k 'five or leaks'
+    expect 0 "$drd" explain leak.drd
+    says 'sleep#. after the last test: its own test left it running'
+}
+expect 0 "$drd" record -o early.drd -- sh -c 'sleep 1 >/dev/null 2>&1 & sleep 0.3'
+expect 2 "$drd" explain early.drd
+
+# Without a runner. cluster DIRECTORY TERM ID...
+cat >lib <<'END'
+cluster() {
+    directory=$1 term=$2
+    shift 2
+    mkdir -p "$directory"
+    for id; do ./server "$id" "$directory" "$term" 1 "$term" & sleep 0.01; done
+    wait
+}
+END
+for source in probes lines; do
+    explains 0 0 '[.clusters[].nodes | length] == [3, 5] and .cause.class == null' \
+        sh -c '. ./lib; cluster data1 3 1 2 3; cluster data2 1 5 4 3 2 1'
+    explains 0 1 '.cause.text | test("after a restart")' sh -c '. ./lib; cluster data 3 1 2 3; export FORGETS=1; cluster data 1 1 2 3'
+    [ $source = lines ] || rm drd.probes
+    export PRINTS=1
+done
+leave
