@@ -23,7 +23,7 @@ passing='three or restored or five or plain or skips'
 # shellcheck disable=SC2086 # The command has several words.
 {
     explains 0 0 'rows == ["three passed 3", "restored passed 3", "five passed 5", "plain passed 0", "skips skipped 1"]' \
-        $pytest -v -s -k "$passing"
+        $pytest -v -s --rootdir=.. -k "$passing"
     explains 0 0 'rows == ["three passed 3", "restored passed 3", "five passed 5", "skips skipped 1"]
         and .unnamed_tests == 1' $pytest -q -k "$passing"
     explains 1 1 'rows == ["unnoticed passed 3", "fails failed 3"] and (.diagnostic.title | test("test_fails"))' \

@@ -11,7 +11,7 @@
 #include "util/text.h"
 #include "verdict/checked.h"
 
-#define NAME_COLUMNS_MOST 56 /* A longer name moves the rest of its row. */
+#define NAME_COLUMNS_MOST 80 /* A longer name moves the rest of its row. */
 #define ENDINGS (TEST_STOPPED + 1)
 
 static const struct {

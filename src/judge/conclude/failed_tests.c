@@ -152,7 +152,8 @@ static const struct failure_item *test_after(const struct conclusion *c, const s
     const struct failure_item *best = NULL;
     uint64_t best_time = 0;
     for (const struct failure_item *item = c->failure.item; item < c->failure.item + c->failure.items; item++) {
-        if (!is_test(c, run, item) || t->excluded & item_bit(c, item))
+        const bool is_of_suite = item == c->failure.item && test_checks_find(c->verdict.tests, item);
+        if (!(is_test(c, run, item) || is_of_suite) || t->excluded & item_bit(c, item))
             continue;
         /* A test that hung has only the event of its start. */
         const uint64_t reported = *item->message ? event_time(run, item->process, item->event) : UINT64_MAX;

@@ -54,6 +54,8 @@ enum grammar_state {
     IN_NODE_SPEC,
     IN_NODE_VALUE,
     IN_NUMBERED, /* "1) name": mocha, RSpec, ExUnit, JUnit 4, PHPUnit, Jasmine */
+    IN_NURAFT,   /* between the function of a failed check and its place */
+    IN_NURAFT_VALUES,
     IN_PYTHON_EXAMPLE,
     IN_PYTHON_VALUES,
     IN_PYTEST,

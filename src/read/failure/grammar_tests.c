@@ -221,6 +221,16 @@ const struct grammar_row grammar_tests[] = {
     {IN_GTEST_DIFF, "", 0, IN_GTEST_DIFF, 0, 0},
     {IN_GTEST_DIFF, "%A", DO_AGAIN, IN_GTEST, 0, 0},
 
+    /* NuRaft's harness */
+    {IN_ANY, "[ .... ] %T", DO_NEW | DO_RUN | DO_START, IN_ANY, 0, 0},
+    {IN_ANY, "[% PASS% ] %T (%D %W)%A", DO_NEW | DO_PASS, IN_ANY, 0, 0},
+    {IN_ANY, "[% FAIL% ] %T (%D %W)%A", DO_NEW | DO_FAIL | DO_LEAVE, IN_ANY, 0, 0},
+    {IN_ANY, " in: %W()", DO_NEW, IN_NURAFT, 0, 0},
+    {IN_NURAFT, " at: %F:%L", DO_FIND, IN_NURAFT_VALUES, ASSERTION, 90},
+    {IN_NURAFT, "%A", DO_AGAIN, IN_ANY, 0, 0},
+    {IN_NURAFT_VALUES, " {%W%A: %A}", DO_JOIN, IN_NURAFT_VALUES, 0, 0},
+    {IN_NURAFT_VALUES, "%A", DO_AGAIN, IN_ANY, 0, 0},
+
     /* cmocka: fail_msg() writes its words on a line before */
     {IN_ANY, "[ ERROR ] --- [ LINE ] --- %F:%L: %A", DO_FIND | DO_QUOTE, IN_ANY, ASSERTION, 88},
     {IN_ANY, "[ ERROR ] --- {Blocks allocated...}", DO_FIND, IN_CMOCKA_LEAK, ASSERTION, 88},

@@ -40,7 +40,7 @@ struct suite_process {
 /* ---- printed.c ---- */
 
 struct suite_test *harness_add(struct harness *h, uint32_t runner, struct match_text name, struct suite_moment begin);
-/* The latest test with this name, or NULL. */
+/* The latest test of pytest with this name, or NULL. */
 struct suite_test *harness_find(const struct harness *h, struct match_text name);
 void harness_fini(struct harness *h);
 

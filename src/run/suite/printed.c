@@ -35,13 +35,27 @@ static bool has_name(const struct suite_test *t, struct match_text name)
     return !strncmp(t->name, name.at, name.length) && !t->name[name.length];
 }
 
+/* pytest prints a path from the current directory, and has one from the project's root in its variable. */
+static bool has_same_end(const struct suite_test *t, struct match_text name)
+{
+    const char *own = t->name + strspn(t->name, "./");
+    const size_t length = strlen(own);
+    if (length > name.length)
+        return own[length - name.length - 1] == '/' && !memcmp(own + length - name.length, name.at, name.length);
+    const char *end = name.at + name.length - length;
+    return (end == name.at || end[-1] == '/') && !memcmp(own, end, length);
+}
+
 struct suite_test *harness_find(const struct harness *h, struct match_text name)
 {
+    struct suite_test *similar = NULL;
     for (size_t i = h->tests; i-- > 0;) {
         if (has_name(h->test[i], name))
             return h->test[i];
+        if (!similar && has_same_end(h->test[i], name))
+            similar = h->test[i];
     }
-    return NULL;
+    return similar;
 }
 
 static void last_drop(struct harness *h)

@@ -161,7 +161,9 @@ static struct suite_test *pytest_test_find(struct suite_process *p, uint64_t sta
     struct harness *h = &runner->harness[BY_PYTEST];
     const struct match_text name = {p->pytest_test, strlen(p->pytest_test)};
     struct suite_test *t = harness_find(h, name);
-    if (t && t->begin.event != t->end.event) /* It has its place. */
+    if (!p->is_in_worker && !runner->marks && test_at(runner, child->born.event) != runner->outer)
+        return test_at(runner, child->born.event); /* With -v, a test that runs twice has two places. */
+    if (t && t->begin.event != t->end.event)       /* It has its place. */
         return t;
     t = t ?: harness_add(h, runner->number, name, child->born);
     if (p->is_in_worker)

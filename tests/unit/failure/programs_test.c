@@ -22,6 +22,11 @@ static const struct output {
      "lib/mask.c:5:14: runtime error: shift exponent 70 is too large for 64-bit type 'long'\n" NOISE},
     {"", "Invalid write of size 1", "frame.c:17",
      "==7== Invalid write of size 1\n==7==    at 0x109: frame_end (frame.c:17)\n==7==    by 0x110: main (main.c:4)\n"},
+    {"catch up test (1)", "expected: 3", "ring_test.cxx:80",
+     "[ .... ] vote test\n\033[1A\r[ \033[32mPASS\033[0m ] vote test (1.5 ms)\n[ .... ] catch up test (1)\n\n"
+     "        time: 2026-03-04 10:00:00.000000\n      thread: 1a2b\n          in: catch_up()\n"
+     "          at: ring_test.cxx:80\n    value of: last_index()\n    expected: 3\n      actual: 2\n"
+     "[ FAIL ] catch up test (1) (12 us)\n1 tests passed out of 2 (3.0 ms)\n"},
     {"", "stack smashing detected", "", NOISE "*** stack smashing detected ***: terminated\n"},
     {"", "Assertion `votes <= peers' failed", "lib/vote.c:12",
      "node: lib/vote.c:12: tally: Assertion `votes <= peers' failed.\n" NOISE},

@@ -49,6 +49,13 @@ static void one_empty_node_has_lost_its_state(void **state)
     assert_string_equal(generations_of(TEST " 2000 2100"), "00000000");
 }
 
+static void a_new_node_may_print_first_in_the_next_test(void **state)
+{
+    (void)state;
+    assert_string_equal(generations_of(TEST " 4000 3000 2000 1000"), "1111112222");
+    assert_string_equal(generations_of(TEST " 4000 4111 3000 2000"), "1111111122");
+}
+
 static void a_node_that_goes_on_keeps_the_cluster(void **state)
 {
     (void)state;
@@ -74,6 +81,7 @@ int main(void)
         cmocka_unit_test(each_test_is_a_generation),
         cmocka_unit_test(a_node_may_print_its_first_line_late),
         cmocka_unit_test(the_next_test_may_have_fewer_nodes),
+        cmocka_unit_test(a_new_node_may_print_first_in_the_next_test),
         cmocka_unit_test(one_empty_node_has_lost_its_state),
         cmocka_unit_test(a_node_that_goes_on_keeps_the_cluster),
         cmocka_unit_test(nodes_that_keep_their_logs_have_restarted),
