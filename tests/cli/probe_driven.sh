@@ -56,7 +56,7 @@ explains "$accused" loses
 expect 0 "$drd" probe run.drd
 cmp -s out drd.probes || wrong "this is not the user's file"
 
-# The tear-down is a change of the same node, or a restart.
+# The file does not know where a node ends.
 sed -i 's/^after raft_init/at raft_step/' drd.probes
 echo 'at raft_init
     step' >>drd.probes
@@ -65,6 +65,14 @@ explains "$accused" loses
 
 # An optimized test keeps its nodes on the stack, and changes their fields in place.
 cc -g -O2 -o tests "$sources/raft.c" "$sources/test_raft.c"
+explains "$excused" sets
+explains "$accused" calls
+
+# The file takes its own samples.
+cc -g -o tests "$sources/raft.c" "$sources/test_raft.c"
+sed -i '/^at raft_step/,$d' drd.probes
+printf '%s\n' 'after raft_step' '    sample' 'after raft_init' '    sample' >>drd.probes
+explains "$clean" plain
 explains "$excused" sets
 explains "$accused" calls
 leave

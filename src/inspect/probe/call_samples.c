@@ -71,15 +71,25 @@ static bool is_initialized_again(struct action *a)
     return s && action_index(a, s->value[0], &term) && term <= 1 && term < a->life->highest_term;
 }
 
+/* The samples of the unfinished change showed the end of the old life, or the set-up of the new life. */
+static void life_replace(struct action *a)
+{
+    struct call_samples *c = a->nodes->now->calls;
+    struct life *old = a->life;
+    if (draft_is_open(old))
+        draft_withdraw(a->nodes, old, &old->draft->settled);
+    old->is_gone = true;
+    life_begin(a, old->address, old->type, true);
+    c->global = c->global == old ? a->life : c->global;
+}
+
 bool call_samples_birth(struct action *a, uint64_t address, struct type *type)
 {
     a->nodes->now->calls->are_words_of_step = false;
     a->life = life_owning(a->nodes->now, address);
     if (a->life && is_initialized_again(a)) {
-        if (draft_is_open(a->life)) /* The function may have logged its first steps. */
-            draft_withdraw(a->nodes, a->life, &a->life->draft->settled);
-        a->life->is_gone = true;
-        a->life = NULL;
+        life_replace(a);
+        return true;
     }
     return a->life || !address || life_begin(a, address, type, true);
 }
@@ -300,6 +310,12 @@ static bool sample_skip(struct action *a)
     return !has_changed;
 }
 
+/* A file may not know where a node ends. Its memory then shows that a new node has taken its place. */
+static bool has_become_blank(const struct life *l)
+{
+    return l->draft->latest.is_set && l->draft->latest.life.term && !l->term && !l->commit && !l->raw_count;
+}
+
 static void life_sample(struct action *a, enum libc_call call)
 {
     struct nodes *n = a->nodes;
@@ -318,6 +334,11 @@ static void life_sample(struct action *a, enum libc_call call)
         return;
     }
 
+    if (has_become_blank(l)) {
+        draft_withdraw(n, l, &d->latest);
+        life_replace(a);
+        return;
+    }
     if (!own_cluster_forget(a, call))
         return;
 
@@ -347,10 +368,10 @@ static void life_sample(struct action *a, enum libc_call call)
 /* Leaders come last, because a commit rests on the followers' logs, and an election on their votes. */
 static void lives_sample(struct nodes *n, struct hit *h, enum libc_call call)
 {
-    const size_t first = n->now->calls->first_life;
-    bool *is_sampled = reader_allocate(h->reader, n->lives - first);
+    const size_t first = n->now->calls->first_life, end = n->lives;
+    bool *is_sampled = reader_allocate(h->reader, end - first);
     for (int pass = 0; pass < 2; pass++) {
-        for (size_t i = first; i < n->lives; i++) {
+        for (size_t i = first; i < end; i++) {
             struct action a;
             const bool is_due = pass || n->life[i]->role == FOLLOWER;
             if (n->life[i]->is_gone || is_sampled[i - first] || !is_due)

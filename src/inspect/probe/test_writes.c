@@ -121,7 +121,8 @@ bool test_writes_are_possible(struct program *p)
 
 static void stop_add(struct test_writes *w, struct hit *h, uint64_t address, struct stop stop)
 {
-    stop.site = (struct site){address, .base_register = REPLAY_REGISTERS};
+    stop.site = (struct site){address, .base_register = REPLAY_REGISTERS, .object = stop.function->object,
+                              .function = stop.function->die};
     struct stop *kept = *ARRAY_ADD(w->stop, w->stops) = xmemdup(&stop, sizeof stop);
     session_add(h->session, &kept->site, false, w);
 }
@@ -242,7 +243,7 @@ static void write_begin(struct action *a, struct stop *stop)
     w->store = stop;
     if (!stop->has_next)
         stop_add(w, a->hit, stop->site.address + instruction_read(stop->code).length,
-                 (struct stop){.kind = STOP_STORED});
+                 (struct stop){.kind = STOP_STORED, .function = stop->function});
     stop->has_next = true;
 }
 

@@ -221,8 +221,7 @@ static bool lacks_whole_state(const struct conclusion *c, const struct probe_req
 /* Marks and printed lines show the state without a replay. */
 static bool wants_c_library(const struct conclusion *c, struct store *s)
 {
-    const bool shares_process = c->model->shared.processes && !probe_has_read_c_library(s);
-    return !c->hint.has_marks && !state_summary_load(s).has_facts && !shares_process;
+    return !c->hint.has_marks && !state_summary_load(s).has_facts;
 }
 
 /* If the file cannot be applied, the run keeps its answer. Debug information may be installed later, and the run may
@@ -408,6 +407,8 @@ static bool sources_extend(struct conclusion *c, struct store *s)
     if (!sources_use_probes(s))
         return sources_derive(s, &c->hint);
     const bool is_of_library = probe_has_read_c_library(s) || has_guessed_library(s, &(struct drd_error){0});
+    if (probe_has_read_c_library(s) && c->model->shared.processes) /* No join could match these nodes. */
+        return false;
     if (c->hint.has_wire && is_of_library) /* An adapter's messages and files must stay. */
         return sources_derive(s, &c->hint) || sources_drop_unjoined_probes(s);
     const bool lacks_leader = c->model->has_wrong_roles || !checked_reach(&c->verdict).led;

@@ -97,6 +97,7 @@ struct raft_book {
     bool follows_snapshot;       /* its latest fact was a snapshot */
     uint64_t unread;             /* order of the latest message received that is none of the paper's; 0: none */
     uint64_t shortened;          /* order of the latest fact that showed a deletion or replacement of entries; 0: none */
+    uint64_t unstored;           /* the first index that its storage has refused since it last deleted entries; 0: none */
     uint64_t fell;               /* order of the fact at which its term last went back; 0: never */
     struct raft_opaque {         /* raft/opaque.h */
         uint64_t end, term;      /* Unread messages may have let it commit the entries up to this index and term. */

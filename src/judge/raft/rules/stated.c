@@ -295,6 +295,19 @@ static void check_append(struct step *s, struct each *all)
     }
 }
 
+/* A node that cannot store an entry has not acknowledged it, and takes it out of its log again. */
+static bool drops_unstored(struct step *s)
+{
+    struct raft_book *book = &s->node->book;
+    const uint64_t unstored = book->unstored;
+    if (s->fact->kind == RAFT_FACT_REFUSED && (!unstored || s->fact->index < unstored))
+        book->unstored = s->fact->index;
+    if (s->fact->kind != RAFT_FACT_TRUNCATE)
+        return false;
+    book->unstored = 0;
+    return unstored && s->fact->index + 1 >= unstored;
+}
+
 /* T10: a follower deletes what its leader has there, too. */
 static void before(struct step *s, void *state)
 {
@@ -303,6 +316,8 @@ static void before(struct step *s, void *state)
     struct raft_model *m = s->model;
     const struct raft_slot *slot = s->fact->kind == RAFT_FACT_TRUNCATE ? raft_node_slot(n, index) : NULL;
     (void)state;
+    if (drops_unstored(s))
+        return;
     if (!slot || slot->earlier || s->fact->is_unordered || s->fact->written || s->fact->durable || s->fact->loaded ||
         n->book.exchanges || !n->term || n->leading == n->term || has_two_leaders(s, n->term))
         return;

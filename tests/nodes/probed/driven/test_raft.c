@@ -70,7 +70,7 @@ static void test_run(const char *name, struct raft *node)
         raft_init(&node[1], 2);
         step(&node[1], (struct raft_event){START});
         step(&node[1], (struct raft_event){ELECTION, 2, .leader = 3});
-        step(node, (struct raft_event){APPEND, .entry = &(struct raft_entry){2, COMMAND, {"more", 4}}});
+        all_step(node, (struct raft_event){ELECTION, 3, .leader = 1});
     }
     step(node, (struct raft_event){COMMIT, .index = node->commit_index});
     for (int i = 0; i < NODES; i++) {
