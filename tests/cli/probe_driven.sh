@@ -15,9 +15,9 @@ explains() {
     jq -e "$filter" out >/dev/null || wrong "$*: wanted $filter"
 }
 
-clean='.verdict.status == "none" and .rule_breaks == []'
-accused='.verdict.status == "violated" or .rule_breaks != []'
-excused='.verdict.status == "unknown" and .rule_breaks == [] and (.not_seen | tostring | test("test_raft.c:[0-9]+ sets a node"))'
+clean='.verdict.status == "none" and .cause.class == null'
+accused='.cause.class != null'
+excused='.verdict.status == "unknown" and .cause.class == null and (.not_seen | tostring | test("test_raft.c:[0-9]+ sets a node"))'
 
 # ---- the shipped file ----
 
@@ -26,6 +26,13 @@ explains '.verdict.status == "violated" and .verdict.index == 3' differs
 explains "$excused" sets
 explains "$excused" cuts
 explains "$accused" calls
+explains "$clean" fails
+explains '.cause.class == "T10"' drops
+explains '.verdict.index == 3' conflict
+expect 1 "$drd" explain run.drd
+has '--> raft.c:[0-9]+, in previous_matches'
+# Nodes that do nothing until their end are still one cluster.
+explains '(.clusters | length) == 1' idle
 
 expect 0 "$drd" record -o fresh.drd -- ./tests plain
 expect 0 "$drd" probe fresh.drd

@@ -37,6 +37,6 @@ has 'n1 +leader +2 +n1 +2 \(term 2\) +1 '
 has 'n3 +follower +2 +n1 +1 \(term 1\) +1 '
 
 cc -g -o fixture "$sources/fixture.c" -lraft
-explains 0 2 '.outcome == "passed" and .rule_breaks == []' twice damaged
+explains 0 2 '.outcome == "passed" and .cause.class == null' twice damaged
 says "fixture.c:[0-9]+ sets a node's state by hand"
 leave

@@ -79,6 +79,7 @@ static void life_replace(struct action *a)
     if (draft_is_open(old))
         draft_withdraw(a->nodes, old, &old->draft->settled);
     old->is_gone = true;
+    old->stopped = a->nodes->facts + 1;
     life_begin(a, old->address, old->type, true);
     c->global = c->global == old ? a->life : c->global;
 }

@@ -221,7 +221,8 @@ static bool outlives_generation(const struct lives *all, size_t i, size_t genera
     const struct life *l = all->life[i];
     for (size_t k = generation; k < i; k++) {
         const struct life *old = all->life[k];
-        const bool has_ended = life_has_ended_before(old, l) && (old->process != l->process || old->is_gone);
+        const bool was_gone = old->is_gone && old->stopped && old->stopped <= l->born + 1;
+        const bool has_ended = life_has_ended_before(old, l) && (old->process != l->process || was_gone);
         if (all->generation[k] == generation && !has_ended)
             return false;
     }

@@ -71,6 +71,7 @@ struct life {
     /* For clusters.c. Moments are numbers of facts. */
     uint64_t first_term, born, first_vote, last;
     uint64_t first_use;           /* 1 + the moment at which it first had a term or an entry; else 0 */
+    uint64_t stopped;             /* 1 + the moment at which it began to shut down; else 0 */
     uint64_t followed;            /* 1 + the moment of its first commit as a follower; else 0 */
     uint64_t followed_term;       /* its term then */
     char (*peer)[RAFT_NODE_NAME]; /* named as members, or in messages */

@@ -247,6 +247,7 @@ void action_fact(struct action *a, struct raft_fact f)
 void action_stop(struct action *a)
 {
     struct life *l = a->life;
+    l->stopped = l->stopped ?: a->nodes->facts + 1;
     if (l->is_announced && !l->is_stopped && a->mode == PROBE_ALL && a->hit->reader->read)
         encode(a, (struct raft_fact){.kind = RAFT_FACT_STOP});
     l->is_stopped = true;

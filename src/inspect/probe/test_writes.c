@@ -8,6 +8,7 @@
 
 #include "probe/call_samples.h"
 #include "program/owner.h"
+#include "program/scopes.h"
 #include "trace/operand.h"
 #include "tracer/queue.h"
 #include "util/alloc.h"
@@ -67,9 +68,8 @@ void test_writes_destroy(struct test_writes *w)
 static void path_complete(Dwarf_Die *die, const char *file, char out[PATH_MAX])
 {
     Dwarf_Die unit;
-    Dwarf_Attribute attribute;
     const bool is_relative = file && *file != '/' && dwarf_diecu(die, &unit, NULL, NULL);
-    const char *directory = is_relative ? dwarf_formstring(dwarf_attr(&unit, DW_AT_comp_dir, &attribute)) : NULL;
+    const char *directory = is_relative ? scopes_directory(&unit) : NULL;
     snprintf(out, PATH_MAX, "%s%s%s", directory ?: "", directory ? "/" : "", file ?: "");
     text_path_normalize(out);
 }
@@ -155,9 +155,8 @@ static void function_watch(struct test_writes *w, struct hit *h, struct test_fun
 static void entries_add(struct test_writes *w, struct hit *h, const struct life *l)
 {
     const size_t count = dwarf_functions_list(h->program);
-    Dwarf_Die unit, *type = &l->type->die;
-    if (type->addr && dwarf_diecu(type, &unit, NULL, NULL)) /* libdw takes clang's file 0, the unit's own, for none. */
-        path_complete(type, dwarf_decl_file(type) ?: dwarf_diename(&unit), w->subject);
+    if (l->type->die.addr)
+        path_complete(&l->type->die, scopes_declaration_file(&l->type->die), w->subject);
     w->has_begun = true;
     w->function = xcalloc(count + 1, sizeof *w->function);
     for (size_t i = 0; i < count; i++) {

@@ -3,6 +3,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+struct raft_io_append {
+    void *data;
+};
+
+struct appendFollower {
+    struct raft *raft;
+    int index;
+    struct {
+        int n_entries;
+    } args;
+};
+
 void raft_set_snapshot_trailing(void)
 {
 }
@@ -44,6 +56,30 @@ static void trail_compact(struct raft_trail *t, int index, int term)
     t->snapshot = (struct record){index, term};
 }
 
+/* This has a bug: it accepts any later term. */
+static int previous_matches(struct raft_trail *t, int previous_term)
+{
+    if (record_before(t, t->back)->term > previous_term)
+        return 0;
+    return 1;
+}
+
+/* A follower takes back an entry that it could not write. */
+static void appendFollowerCb(struct raft_io_append *req, int status)
+{
+    const struct appendFollower *request = req->data;
+    struct raft_trail *t = &request->raft->trail;
+    if (status)
+        fprintf(stderr, "cannot write\n");
+    record_before(t, t->back)->index = request->index - 1;
+}
+
+void raft_append_fail(struct raft *r, int index, int status)
+{
+    struct appendFollower request = {r, index, {1}};
+    appendFollowerCb(&(struct raft_io_append){&request}, status);
+}
+
 int raft_step(struct raft *r, struct raft_event *event, struct raft_update *update)
 {
     r->update = update;
@@ -60,6 +96,8 @@ int raft_step(struct raft *r, struct raft_event *event, struct raft_update *upda
         r->state = r->id == event->leader ? LEADER : FOLLOWER;
         break;
     case APPEND:
+        if (event->term && (r->state == LEADER || !previous_matches(&r->trail, event->term)))
+            break;
         *update = (struct raft_update){HAS_ENTRIES, {trail_append(&r->trail, event->entry->term), 1, event->entry}};
         break;
     case COMMIT: r->commit_index = event->index; break;

@@ -63,6 +63,7 @@ struct raft {
 
 void raft_init(struct raft *r, int id);
 int raft_step(struct raft *r, struct raft_event *event, struct raft_update *update);
+void raft_append_fail(struct raft *r, int index, int status); /* With status 0, that is a bug. */
 void raft_close(struct raft *r);
 
 /* The same mistake is the library's if a test calls this function. */

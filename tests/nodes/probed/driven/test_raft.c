@@ -42,12 +42,27 @@ static void term_lead(struct raft *node, int term, char *last_text)
     command_commit(node, term, "same", last_text);
 }
 
+/* The last node has an entry 2 of term 1, and is sent entry 3. */
+static void conflict_run(struct raft *node)
+{
+    struct raft_entry old[] = {{1, COMMAND, {"first", 5}}, {1, COMMAND, {"stale", 5}}}, e = {2, COMMAND, {"new", 3}};
+    test_cluster_setup(node);
+    for (int i = 0; i < NODES; i++)
+        step(&node[i], (struct raft_event){START, .term = 1, .start = {1, i == NODES - 1 ? 2 : 1, old}});
+    for (int i = NODES; i-- > 0;)
+        step(&node[i], (struct raft_event){ELECTION, 2, .leader = i < NODES - 1});
+    step(node, (struct raft_event){APPEND, .entry = &e});
+    step(node, (struct raft_event){APPEND, .entry = &e});
+    step(&node[NODES - 1], (struct raft_event){APPEND, .term = 2, .entry = &e});
+}
+
 static void test_run(const char *name, struct raft *node)
 {
     struct raft_entry first = {1, COMMAND, {"first", 5}};
     test_cluster_setup(node);
     all_step(node, (struct raft_event){START, .term = 1, .start = {1, 1, &first}});
-    term_lead(node, 2, "same");
+    if (strcmp(name, "idle") != 0)
+        term_lead(node, 2, "same");
     for (volatile int i = 0; i < BUSY_ROUNDS; i++)
         continue;
 
@@ -65,6 +80,9 @@ static void test_run(const char *name, struct raft *node)
         node[1].trail.records[1].index = 1;
     } else if (!strcmp(name, "calls")) {
         raft_commit_lower(&node[1]);
+    } else if (!strcmp(name, "fails") || !strcmp(name, "drops")) {
+        all_step(node, (struct raft_event){APPEND, .entry = &(struct raft_entry){2, COMMAND, {"lost", 4}}});
+        raft_append_fail(&node[1], 3, !strcmp(name, "fails"));
     } else if (!strcmp(name, "loses")) {
         raft_close(&node[1]);
         raft_init(&node[1], 2);
@@ -82,7 +100,11 @@ static void test_run(const char *name, struct raft *node)
 int main(int argc, char **argv)
 {
     struct raft node[NODES];
-    for (int i = 1; i < argc; i++)
-        test_run(argv[i], node);
+    for (int i = 1; i < argc; i++) {
+        if (!strcmp(argv[i], "conflict"))
+            conflict_run(node);
+        else
+            test_run(argv[i], node);
+    }
     return 0;
 }
