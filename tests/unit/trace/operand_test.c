@@ -12,7 +12,11 @@ static void finds_address_size_and_direction(void **state)
 {
     static const struct {
         uint8_t code[OPERAND_CODE];
-        struct operand wanted;
+        struct {
+            uint64_t address;
+            unsigned size;
+            bool is_store;
+        } wanted;
     } cases[] = {
         {{0x48, 0x8b, 0x43, 0x10}, {RBX + 0x10, 8, false}},                    /* mov 0x10(%rbx),%rax */
         {{0x89, 0x45, 0xfc}, {RBP - 4, 4, true}},                              /* mov %eax,-4(%rbp) */
@@ -38,6 +42,28 @@ static void finds_address_size_and_direction(void **state)
     }
 }
 
+static void tells_updates_from_comparisons(void **state)
+{
+    static const struct {
+        uint8_t code[OPERAND_CODE];
+        bool is_written;
+    } cases[] = {
+        {{0x83, 0x6b, 0x10, 0x01}, true},  /* subl $1,0x10(%rbx) */
+        {{0x83, 0x7b, 0x10, 0x01}, false}, /* cmpl $1,0x10(%rbx) */
+        {{0x01, 0x03}, true},              /* add %eax,(%rbx) */
+        {{0x03, 0x03}, false},             /* add (%rbx),%eax */
+        {{0x39, 0x03}, false},             /* cmp %eax,(%rbx) */
+        {{0xff, 0x03}, true},              /* incl (%rbx) */
+        {{0x89, 0x03}, true},              /* mov %eax,(%rbx) */
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct operand found;
+        assert_true(operand_find(cases[i].code, registers, &found));
+        assert_int_equal(found.is_written, cases[i].is_written);
+    }
+}
+
 static void ignores_what_is_no_variable(void **state)
 {
     static const uint8_t code[][OPERAND_CODE] = {
@@ -58,6 +84,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(finds_address_size_and_direction),
+        cmocka_unit_test(tells_updates_from_comparisons),
         cmocka_unit_test(ignores_what_is_no_variable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
