@@ -45,6 +45,18 @@ plays "$back, put 2 4 2, +put 1 2 2, +put 1 3 2, +put 1 4 2, evict 1 3, commit 1
 
 # A node that has lost a committed entry is not given it back.
 plays "$parted, down 3, wipe 3, up 3, up 1, +elect 3 3, put 3 1 3" '.verdict.status == "violated"'
+plays "$parted, wipe 1, +up 1, commit 1 2" "$clean and has_gap(\"log_ends_early\")"
+
+# A node that stays behind after its restart does not have an empty log.
+cat >behind.sh <<'END'
+./played 'up 1' 'up 2' 'up 3' 'elect 1 1' 'put 1 1 1' 'put 2 1 1' 'put 3 1 1' 'down 3' 'put 1 2 1' 'put 2 2 1' \
+    'commit 1 2' 'up 3' 'wait 40' 'commit 2 2'
+echo 'FAIL: n3 is behind' >&2
+exit 1
+END
+expect 1 "$drd" simulate -o behind.drd -- sh behind.sh
+expect 0 "$drd" explain behind.drd
+says 'The log of n3 ended at index 1 before its restart'
 
 # Without `snapshot`, an unread start of the log may be a snapshot.
 probes '/^    snapshot/d'
@@ -53,7 +65,7 @@ expect 0 "$drd" explain run.drd
 says 'the entry that n1 committed at index 2 is not known'
 
 # With `loads`, DRD sees the entries again.
-probes '$a at entry_load\n    loads index, term'
+probes '/^    gone/a at entry_load\n    loads index, term'
 plays "$back, put 1 3 2, commit 1 3" '.verdict.status == "violated" and .verdict.index == 2'
 plays "$back, put 1 2 2, put 1 3 2, commit 1 3" "$whole"
 

@@ -6,7 +6,7 @@
  *   follow N TERM        it is a follower                 vote N FOR        it votes in its term
  *   put N INDEX TERM     its log now ends with that       commit N INDEX
  *   snapshot N INDEX TERM, which replaces its log         evict N INDEX     its cache begins after that index
- *   members N COUNT      nodes 1 to COUNT; 0: itself */
+ *   members N COUNT      nodes 1 to COUNT; 0: itself      wait SECONDS */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -102,6 +102,8 @@ static void obey(const char *word, int id, int a, int b)
         n->cached = a + 1;
     } else if (!strcmp(word, "evict")) {
         n->cached = a + 1;
+    } else if (!strcmp(word, "wait")) {
+        sleep((unsigned)id);
     } else if (!strcmp(word, "members")) {
         n->members = a ? a : 1;
         for (int i = 0; i < n->members; i++)
