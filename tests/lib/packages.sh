@@ -64,6 +64,7 @@ GROUP_gdb="gdb"
 GROUP_git="git"
 GROUP_go="golang-go"
 GROUP_gotestsum="gotestsum"
+GROUP_gtest="g++ libgtest-dev"
 GROUP_hashicorp="golang-go golang-github-hashicorp-raft-dev golang-github-hashicorp-raft-boltdb-dev
     golang-github-mattn-go-sqlite3-dev"
 GROUP_java=$PACKAGES_JAVA

@@ -38,6 +38,7 @@ SIGNS = {
     "git": r"\bgit (-[cC] |init|clone|commit|apply|diff|ls-files)",
     "go": r"command -v go\b|\bgo (build|vet)\b|\bgo test -c",
     "gotestsum": r"command -v gotestsum",
+    "gtest": r"-lgtest\b",
     "hashicorp": r"/usr/share/gocode",
     "java": r"\bjavac\b",
     "jsonschema": r"jsonschema",

@@ -20,7 +20,7 @@ static const struct area {
     {"inspect", "tracer waits crash values probe guess hook resident source states debugger code fields machine graph"},
     {"judge",
      "raft steps history diff autopsy why verdict cause stall fingerprint hang account promise clients clues question "
-     "proof conclude"},
+     "proof conclude changes"},
     {"explain", "doc sections screen describe answer triage"},
     {"search", "explore prove diagnose verify native order patch trials catch workload"},
     {"show", "report export views page cli packaging"},
@@ -94,6 +94,7 @@ static const struct arrow {
      "steps proof question clients clues promise account hang fingerprint stall cause verdict autopsy raft states "
      "source guess probe waits tracer incident failure protocol simulate replay runner program store trace"},
     {"diff", "steps simulate replay raft protocol flow store trace"},
+    {"changes", "verdict source syntax values probe tracer program store trace"},
     {"doc", "source"},
     {"sections", "raft steps doc proof clues account hang cause verdict log program"},
     {"screen",
@@ -130,7 +131,7 @@ static const struct arrow {
     {"watch", "jvm store trace"},
     {"jvm/agent", "jvm trace"},
     {"views",
-     "clients history fields log export report patch verify explore answer screen sections doc conclude cause "
+     "changes clients history fields log export report patch verify explore answer screen sections doc conclude cause "
      "verdict why diff steps formats "
      "raft code source probe tracer failure incident index protocol flow runner simulate replay record store trace"},
     {"page",

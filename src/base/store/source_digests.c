@@ -51,6 +51,17 @@ enum digest_match source_digest_match(struct store *s, const char *name, const c
     return best;
 }
 
+void source_digests_visit(struct store *s, void (*visit)(void *context, const char *name), void *context)
+{
+    char *all = store_fact_text(s, SOURCE_DIGESTS_FACT);
+    for (char *rest = all, *line; (line = strsep(&rest, "\n"));) {
+        const char *mark = line + strspn(line, "0123456789abcdef");
+        if (*mark)
+            visit(context, mark + 1);
+    }
+    free(all);
+}
+
 bool source_predates_run(struct store *s, const char *path, bool counts_status)
 {
     struct stat status;

@@ -23,6 +23,8 @@ void source_digest_write(FILE *out, const char *name, const char *path, bool is_
 /* Compares a text from textfile_read with the run's file `name`. That name or the noted path may lack the first folders
  * of the other. */
 enum digest_match source_digest_match(struct store *s, const char *name, const char *text);
+/* Calls `visit` with the name of each file that has a digest. */
+void source_digests_visit(struct store *s, void (*visit)(void *context, const char *name), void *context);
 
 /* For a file without a digest, such as a library's: whether it was last modified before the run began. The time of its
  * status also shows a file that was put there with an old date, but a chmod changes that time too. */

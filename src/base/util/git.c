@@ -1,6 +1,7 @@
 /* Source: gitrepository-layout(5). */
 #include "util/git.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -12,10 +13,12 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/text.h"
 #include "util/textfile.h"
 
 #define HASH_DIGITS_LEAST 7
+#define WORDS_MOST 20
 
 /* `name` may be absolute. `out` may be `directory`. */
 static bool path_join(const char *directory, const char *name, char out[PATH_MAX])
@@ -82,36 +85,66 @@ bool git_head(char *out, size_t size)
     return *out;
 }
 
-static bool object_write(const char *directory, const char *type, const char *object, int to)
+/* Returns a descriptor of git's output, or -1 if git has failed. */
+static int output_open(const char *directory, const char *const *argument)
 {
-    const char *const word[] = {"git", "-C", directory, "cat-file", type, object, NULL};
+    const char *word[WORDS_MOST] = {"git", "-C", directory};
+    for (size_t count = 3; *argument; count++) {
+        assert(count + 1 < WORDS_MOST);
+        word[count] = *argument++;
+    }
+    const int fd = memfd_create("git", MFD_CLOEXEC);
+    if (fd < 0)
+        return -1;
+
     posix_spawn_file_actions_t actions;
     pid_t pid;
     int status = -1;
     posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, to, STDOUT_FILENO);
+    posix_spawn_file_actions_adddup2(&actions, fd, STDOUT_FILENO);
     posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
     if (!posix_spawnp(&pid, *word, &actions, NULL, (char *const *)(uintptr_t)word, environ))
         TEMP_FAILURE_RETRY(waitpid(pid, &status, 0));
     posix_spawn_file_actions_destroy(&actions);
-    return !status;
+    if (status)
+        close(fd);
+    return status ? -1 : fd;
 }
 
-static bool is_hash(const char *commit)
+char *git_output(const char *directory, const char *const *argument, size_t *size)
 {
-    const size_t digits = strspn(commit, "0123456789abcdefABCDEF");
-    return digits >= HASH_DIGITS_LEAST && !commit[digits];
+    const int fd = output_open(directory, argument);
+    if (fd < 0)
+        return NULL;
+
+    struct stat status;
+    char *bytes = fstat(fd, &status) ? NULL : xcalloc((size_t)status.st_size + 1, 1);
+    const bool is_read = bytes && file_read_at(fd, bytes, (size_t)status.st_size, 0);
+    close(fd);
+    if (!is_read) {
+        free(bytes);
+        return NULL;
+    }
+    if (size)
+        *size = (size_t)status.st_size;
+    return bytes;
 }
 
-static char *object_text(const char *directory, const char *type, const char *object)
+bool git_is_hash(const char *word)
 {
-    const int fd = memfd_create("object", MFD_CLOEXEC);
+    const size_t digits = strspn(word, "0123456789abcdefABCDEF");
+    return digits >= HASH_DIGITS_LEAST && digits < GIT_HASH_SIZE && !word[digits];
+}
+
+char *git_object_text(const char *directory, const char *type, const char *object)
+{
+    const int fd = output_open(directory, (const char *[]){"cat-file", type, object, NULL});
     if (fd < 0)
         return NULL;
 
     char copy[32];
     snprintf(copy, sizeof copy, "/proc/self/fd/%d", fd);
-    char *text = object_write(directory, type, object, fd) ? textfile_read(copy, DRD_EXIT_CANNOT, NULL) : NULL;
+    char *text = textfile_read(copy, DRD_EXIT_CANNOT, NULL);
     close(fd);
     return text;
 }
@@ -121,7 +154,7 @@ char *git_file_text(const char *commit, const char *path)
     const char *name = text_base_name(path);
     char *directory = xasprintf("%.*s.", (int)(name - path), path);
     char *object = xasprintf("%s:./%s", commit, name);
-    char *text = is_hash(commit) ? object_text(directory, "blob", object) : NULL;
+    char *text = git_is_hash(commit) ? git_object_text(directory, "blob", object) : NULL;
     free(object);
     free(directory);
     return text;
@@ -130,7 +163,7 @@ char *git_file_text(const char *commit, const char *path)
 /* The object names the parents also in a shallow clone, where `git log` does not. */
 bool git_merge_parents(const char *commit, char first[GIT_HASH_SIZE], char second[GIT_HASH_SIZE])
 {
-    char *text = is_hash(commit) ? object_text(".", "commit", commit) : NULL;
+    char *text = git_is_hash(commit) ? git_object_text(".", "commit", commit) : NULL;
     const bool is_merge = text && sscanf(text, "tree %*s parent %64[0-9a-f] parent %64[0-9a-f]", first, second) == 2;
     free(text);
     return is_merge;

@@ -226,14 +226,18 @@ const char *triage_state(const struct triage *t, const struct triage_group *g)
 void triage_history_put(const struct triage *t, const struct triage_group *g, triage_row_put *put, FILE *out)
 {
     char *commits = history_commits_text(g);
+    char *changes = history_changes_command(g);
     char *rate = history_rate_text(t, g);
     if (*commits)
         put("Commits", commits, out);
+    if (*changes)
+        put("Changes", changes, out);
     if (*rate)
         put("Rate", rate, out);
     if (g->similar)
         put("Similar", g->similar, out);
     free(commits);
+    free(changes);
     free(rate);
 }
 

@@ -7,10 +7,12 @@
 #include "store/commit.h"
 #include "triage/known.h"
 #include "util/alloc.h"
+#include "util/git.h"
 #include "util/text.h"
 
 /* Older runs say little about the present rate, and the exact test gets slow. */
 #define SAMPLES_MOST 1000
+#define COMMAND_DIGITS 12 /* of a commit: more than the id of a run has */
 
 /* Some runs, in the order of their start. */
 struct timeline {
@@ -82,6 +84,36 @@ static struct triage_commits commits_of(const struct commit_list *all, const str
     return found;
 }
 
+static bool commit_shows(const char *commit, const struct triage_group *g)
+{
+    for (size_t i = 0; i < g->runs; i++) {
+        if (text_is(g->run[i]->result.commit, commit))
+            return true;
+    }
+    return false;
+}
+
+/* Another command may not have run the test. drd diff looks only at a run's first failure, in a replay. */
+static void last_good_find(const struct timeline *all, const struct commit_list *commits, struct triage_group *g)
+{
+    struct triage_commits *c = &g->commits;
+    for (size_t i = 0; c->appeared && !c->bad && i < g->runs; i++) {
+        const struct triage_result *r = &g->run[i]->result;
+        if (text_is(r->commit, c->appeared) && !r->is_other && !r->is_autopsy && triage_kinds[r->kind].failure)
+            c->bad = g->run[i];
+    }
+    if (!c->bad)
+        return;
+
+    const size_t appeared = commit_index(commits, c->appeared);
+    for (size_t i = all->runs; i > 0 && !c->good; i--) {
+        const struct triage_result *r = &all->run[i - 1]->result;
+        const bool is_comparable = git_is_hash(r->commit) && text_is(r->command, c->bad->result.command);
+        if (is_comparable && commit_index(commits, r->commit) < appeared && !commit_shows(r->commit, g))
+            c->good = r->commit;
+    }
+}
+
 void history_commits_find(struct triage *t)
 {
     const struct timeline all = timeline_make(t);
@@ -91,8 +123,10 @@ void history_commits_find(struct triage *t)
         if (*name && commit_index(&commits, name) == commits.count)
             *ARRAY_ADD(commits.name, commits.count) = name;
     }
-    for (struct triage_group *g = t->group; g < t->group + t->groups; g++)
+    for (struct triage_group *g = t->group; g < t->group + t->groups; g++) {
         g->commits = commits_of(&commits, g);
+        last_good_find(&all, &commits, g);
+    }
     free(commits.name);
     free(all.run);
 }
@@ -122,6 +156,15 @@ char *history_commits_text(const struct triage_group *g)
     absence_print(c->absent_after, "after", c->last, out);
     fclose(out);
     return text;
+}
+
+char *history_changes_command(const struct triage_group *g)
+{
+    char run[2 * PATH_MAX];
+    if (!g->commits.good)
+        return xstrdup("");
+    return xasprintf("drd diff %.*s %s", COMMAND_DIGITS, g->commits.good,
+                     text_shell_word(g->commits.bad->name, run, sizeof run));
 }
 
 /* ---- rates ---- */

@@ -11,7 +11,8 @@ void history_commits_find(struct triage *t);
 void history_rate_check(const struct triage *t, struct triage_group *g, const struct known_note *line);
 
 /* These are to be freed, and "" if there is nothing to say. */
-char *history_commits_text(const struct triage_group *g); /* "first 1a2b3c4, last 9f8e7d6" */
+char *history_commits_text(const struct triage_group *g);    /* "first 1a2b3c4, last 9f8e7d6" */
+char *history_changes_command(const struct triage_group *g); /* "drd diff COMMIT RUN" */
 char *history_rate_text(const struct triage *t, const struct triage_group *g);
 
 #endif

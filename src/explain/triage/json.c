@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "triage/history.h"
 #include "triage/known.h"
 #include "util/json.h"
 
@@ -58,6 +59,10 @@ static void json_history(struct json_writer *j, const struct triage_group *g)
 {
     jw_put_string(j, "first_commit", g->commits.first);
     jw_put_string(j, "last_commit", g->commits.last);
+    char *changes = history_changes_command(g);
+    jw_put_string(j, "last_good_commit", g->commits.good);
+    jw_put_string(j, "changes_command", *changes ? changes : NULL);
+    free(changes);
     if (g->similar)
         jw_put_string(j, "similar", g->similar);
     if (!g->rate.accepted.runs)

@@ -76,7 +76,7 @@ static void item(const char *label, const char *text, bool code, FILE *out)
 
 static void history_item(const char *label, const char *text, FILE *out)
 {
-    item(label, text, false, out);
+    item(label, text, !strcmp(label, "Changes"), out);
 }
 
 static void put_group(const struct triage *t, const struct triage_group *g, FILE *out)

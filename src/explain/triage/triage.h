@@ -135,6 +135,8 @@ struct triage_commits {
     const char *appeared;     /* the latest commit that shows it after some that do not; or NULL */
     size_t absent_before;     /* the number of those */
     size_t absent_after;      /* commits after the last */
+    const char *good;         /* the last one before `appeared` at which the same command ran without the failure; or NULL */
+    const struct triage_run *bad; /* with `good`: the first run of `appeared` that shows the failure */
 };
 
 /* How often a known failure occurs, if its line states a rate. */

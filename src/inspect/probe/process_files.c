@@ -33,6 +33,7 @@ int process_file_open(struct store *s, const char *path, const struct build_id *
 static void file_add(struct process_files *f, const char *path, uint64_t base, const struct build_id *id)
 {
     const int fd = process_file_open(f->store, path, id);
+    f->lacks_file |= fd < 0 && *path == '/';
     if (fd < 0)
         return;
     *ARRAY_ADD(f->fd, f->fds) = fd;

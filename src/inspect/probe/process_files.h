@@ -9,6 +9,7 @@ struct process_files {
     struct tracer_object *file;
     int *fd;
     size_t files, fds;
+    bool lacks_file; /* The recorded build of one is gone. */
 };
 
 /* Includes the libraries that dlopen(3) loads before the event `until`. A Go program comes without its libraries.

@@ -17,6 +17,7 @@ struct point {
     struct site *site; /* NULL: a return address */
     bool is_after;
     void *cookie; /* NULL: a return address */
+    bool is_removed;
 };
 
 /* A call whose return is awaited. Go moves stacks, so its depth is counted from the top of the stack. */
@@ -44,7 +45,7 @@ struct session {
     struct point *unloaded; /* Their code is not mapped yet. */
     size_t unloaded_points;
     uint64_t loaded; /* ld.so calls this address after it has mapped a library; 0: no point waits */
-    uint64_t until;
+    uint64_t from, until;
     struct map returns;  /* addresses that have a point: 1 + the number of calls that will return there */
     struct map added;    /* 1 + the event before which a call added such a point */
     struct map calls;    /* by task */
@@ -86,7 +87,7 @@ void session_add(struct session *s, struct site *site, bool is_after, void *cook
 {
     uint8_t byte;
     if (s->loaded && !tracer_read(s->tracer, site->address, &byte, 1)) {
-        *ARRAY_ADD(s->unloaded, s->unloaded_points) = (struct point){site, is_after, cookie};
+        *ARRAY_ADD(s->unloaded, s->unloaded_points) = (struct point){site, is_after, .cookie = cookie};
         return;
     }
     point_add(s, (struct point){site, is_after, .cookie = cookie}, (struct tracer_point){.address = site->address});
@@ -101,6 +102,19 @@ static void unloaded_retry(struct session *s)
     for (size_t i = 0; i < count; i++)
         session_add(s, point[i].site, point[i].is_after, point[i].cookie);
     free(point);
+}
+
+void session_remove(struct session *s, bool (*is_removed)(void *context, const void *cookie), void *context)
+{
+    for (struct point *p = s->point; p < s->point + s->points; p++) {
+        p->is_removed |= p->cookie && is_removed(context, p->cookie);
+        s->has_changed |= p->is_removed;
+    }
+}
+
+void session_from(struct session *s, uint64_t event)
+{
+    s->from = event;
 }
 
 void session_until(struct session *s, uint64_t event)
@@ -256,7 +270,7 @@ bool session_await_return(struct hit *h, uint32_t thread, struct site *site, voi
         return false;
 
     struct call *c = xcalloc(1, sizeof *c + site->variables * sizeof *c->argument);
-    c->point = (struct point){site, true, cookie};
+    c->point = (struct point){site, true, .cookie = cookie};
     c->depth = depth_of(h, base, c->stack);
     c->returns_to = returns_to;
     call_push(s, c, thread + 1, h);
@@ -414,12 +428,21 @@ static bool points_update(struct session *s, struct drd_error *e)
     if (!s->has_changed)
         return true;
 
+    size_t kept = 0;
+    for (size_t i = 0; i < s->points; i++) {
+        s->point[kept] = s->point[i];
+        s->place[kept] = s->place[i];
+        kept += !s->point[i].is_removed;
+    }
+    s->points = s->places = kept;
     s->has_changed = false;
     return tracer_set_points(s->tracer, s->place, s->points, e);
 }
 
 static bool trace(struct session *s, const struct store_process *p, struct drd_error *e)
 {
+    if (s->from && !tracer_goto(s->tracer, s->from, e))
+        return false;
     for (enum session_next next = SESSION_GO_ON;;) {
         if (!points_update(s, e))
             return false;
@@ -489,6 +512,7 @@ static bool process_begin(struct session *s, const struct store_process *p, stru
 {
     program_choose(s);
     s->reader = (struct reader){&s->program->types, tracer_reader, s->tracer, .store = s->run->store};
+    s->from = 0;
     s->until = TRACER_NO_EVENT;
     return s->client->begin(s->client->context, s, s->program, p, e);
 }
@@ -512,8 +536,12 @@ enum session_next session_step(struct session *s, const struct tracer_stop *stop
 
 static struct tracer *process_open(struct session *s, const struct store_process *p, struct drd_error *e)
 {
-    const struct tracer_options options = {p->number, s->run->is_implicit, .uses_hooks = true,
-                                           .progress = progress_pass, .context = s};
+    const struct session_client *c = s->client;
+    struct tracer_options options = {p->number, s->run->is_implicit, .progress = progress_pass, .context = s};
+    options.uses_hooks = !c->avoids_hooks;
+    options.stops_often = c->avoids_hooks;
+    if (c->question)
+        options.allowance = allowance_begin(c->question, s->run->process, s->run->processes);
     return tracer_open(s->run->store, s->run->process, s->run->processes, &options, e);
 }
 

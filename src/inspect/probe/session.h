@@ -63,6 +63,8 @@ struct session_client {
     enum session_offer (*offer)(void *context, struct tracer *t, const struct store_process *process,
                                 struct drd_error *e);
     bool counts_visits;
+    bool avoids_hooks;    /* It has sites on adjacent lines, or removes sites. Only breakpoints suit that. */
+    const char *question; /* Not NULL: the replay of each process has an allowance (replay/allowance.h). */
 };
 
 /* `wanted` is by index into the processes. Fails with DRD_EXIT_CANNOT if a process with sites does not replay. */
@@ -74,6 +76,8 @@ struct session *session_enter(const struct probe_run *run, const struct session_
 enum session_next session_step(struct session *s, const struct tracer_stop *stop);
 /* The site must last until `end`. With `is_after`, the hit comes when the function returns. */
 void session_add(struct session *s, struct site *site, bool is_after, void *cookie);
+/* Removes the sites whose cookies `is_removed` accepts, from the next stop on. */
+void session_remove(struct session *s, bool (*is_removed)(void *context, const void *cookie), void *context);
 /* Other paths may have led to a return address before the first call did. So its visits up to the next event have the
  * number 0, unless this has added it at the beginning. */
 void session_add_return(struct session *s, uint64_t address);
@@ -93,6 +97,8 @@ void session_skip_end(struct session *s);
 /* Awaits the return of a call whose entry was skipped. Its arguments are unknown. False: the thread's stack has no such
  * call at `base`, outside the function of the hit. */
 bool session_await_return(struct hit *h, uint32_t thread, struct site *site, void *cookie, uint64_t base);
+/* For `begin`: the client gets no hits before this event. */
+void session_from(struct session *s, uint64_t event);
 /* Leaves the process at this event. */
 void session_until(struct session *s, uint64_t event);
 

@@ -56,3 +56,16 @@ bool cxx_name(const char *symbol, char *out, size_t size)
     return false;
 #endif
 }
+
+bool cxx_is_template(const char *symbol)
+{
+#ifdef HAVE_LIBIBERTY
+    char *name = cplus_demangle_v3(symbol, 0);
+    const bool has_arguments = name && strchr(name, '<') && strchr(name, '>');
+    free(name);
+    return has_arguments;
+#else
+    (void)symbol;
+    return false;
+#endif
+}

@@ -14,6 +14,7 @@
 #include "util/term.h"
 #include "util/text.h"
 #include "util/version.h"
+#include "views/diff_changes.h"
 #include "views/diff_screen.h"
 #include "views/log_kinds.h"
 #include "views/node_names.h"
@@ -22,7 +23,7 @@
 #define SCREEN 60 /* lines */
 
 static struct {
-    bool stat, exit_code;
+    bool stat, exit_code, verbose;
     const char *with;
     int64_t context;
     struct args_list nodes, kinds, ignored;
@@ -35,6 +36,7 @@ static const struct args_option rows[] = {
     {ARGS_LIST, 'k', "kind", "KIND", "compare only this kind of event (repeatable)", &options.kinds},
     {ARGS_LIST, 0, "ignore", "KIND|FIELD", "ignore a kind, or term, index, content or peer", &options.ignored},
     {ARGS_STRING, 'w', "with", "BINARY", "repeat a run with another build of its program", &options.with},
+    {ARGS_FLAG, 'v', "verbose", NULL, "list all changed functions that ran", &options.verbose},
     {ARGS_FLAG, 0, "exit-code", NULL, "exit 1 if the runs differ (default)", &options.exit_code},
     {0},
 };
@@ -233,6 +235,26 @@ static void name_side(struct side *s, struct diff_name *out)
     };
 }
 
+static size_t functions_shown(const struct json_writer *j)
+{
+    return j || options.verbose ? SIZE_MAX : CHANGES_SHOWN;
+}
+
+/* False unless one run has a failure that the other lacks, and the builds may differ. */
+static bool changes_between(struct changed_code *out, const struct comparison *both, const struct json_writer *j)
+{
+    const int bad = comparison_worse_side(both);
+    const struct diff_setup *setup = &both->setup;
+    const bool has_new_failure = bad >= 0 && both->side[bad].end.kind == RUN_END_FAILED && both->ends_differ;
+    if (!has_new_failure || !*setup->commit[0] || !*setup->commit[1] || setup->builds == DIFF_BUILDS_SAME)
+        return false;
+
+    const struct compared_run *r = &both->side[bad];
+    changed_code_read(out, &(struct changes_request){setup->commit[!bad], both->side[!bad].run.store, &r->run,
+                                                     r->conclusion, functions_shown(j)});
+    return true;
+}
+
 static void print(struct cmd_context *c, struct side side[2], struct comparison *both, struct json_writer *j)
 {
     struct diff_view v = {
@@ -243,7 +265,10 @@ static void print(struct cmd_context *c, struct side side[2], struct comparison 
         .inputs = both->inputs,
         .inputs_shown = comparison_inputs_shown(both),
     };
-    struct diff_screen s = {both, &v, .color = c->color};
+    struct diff_screen s = {both, &v, .color = c->color, .is_verbose = options.verbose};
+    struct changed_code changes = {0};
+    if ((j || !options.stat) && changes_between(&changes, both, j))
+        s.changes = &changes;
     char passed[PATH_MAX];
     for (int i = 0; i < 2; i++) {
         const struct compared_run *r = &both->side[i];
@@ -262,6 +287,7 @@ static void print(struct cmd_context *c, struct side side[2], struct comparison 
     } else if (!both->has_raft || !text_is(side[0].view.path, side[1].view.path)) {
         diff_screen_print(&s);
     }
+    changed_code_fini(&changes);
 }
 
 static int compare_runs(struct cmd_context *c, struct side side[2], struct comparison *both, struct json_writer *j)
@@ -376,11 +402,66 @@ int diff_runs(struct cmd_context *c, const char *a, const char *b, struct json_w
     return code;
 }
 
+static bool has_event_options(void)
+{
+    return options.stat || options.context >= 0 || options.nodes.count || options.kinds.count || options.ignored.count;
+}
+
+/* --- a commit and a run --- */
+
+/* The id of a run has seven digits too, and comes first. */
+static bool is_commit(const char *word)
+{
+    char path[PATH_MAX];
+    return git_is_hash(word) && !refs_resolve(word, path, &(struct drd_error){0});
+}
+
+static bool changes_since(struct changed_code *out, const char *commit, struct side *s, const struct json_writer *j,
+                          struct drd_error *e)
+{
+    const struct conclusion_run run = {s->view.store, s->view.process, s->view.count, NULL};
+    struct run_end end;
+    char own[COMMIT_SIZE];
+    if (*s->node || has_event_options())
+        return error_set(e, DRD_EXIT_USAGE, "a commit and a run cannot be compared by nodes or events");
+    if (!commit_of_run(run.store, own))
+        return error_set(e, DRD_EXIT_CANNOT, "%s names no commit; record it in a git checkout", s->view.path);
+    if (!conclusion_read(&s->conclusion, &run, CONCLUSION_NO_ALIASES, e))
+        return false;
+    run_end_read(&end, &s->conclusion, &run);
+    if (end.kind != RUN_END_FAILED)
+        return error_set(e, DRD_EXIT_CANNOT, "%s has no failure; compare a commit with a run that failed",
+                         s->view.path);
+
+    changed_code_read(out, &(struct changes_request){commit, NULL, &run, &s->conclusion, functions_shown(j)});
+    char *problem = changes_problem_text(out);
+    if (problem)
+        error_set(e, DRD_EXIT_CANNOT, "%s", problem);
+    else if (changes_have_one_commit(out))
+        error_set(e, DRD_EXIT_CANNOT, "%s ran at commit %s; name a commit without the failure", s->view.path, commit);
+    free(problem);
+    return !e->exit_code;
+}
+
+static int diff_commit(struct cmd_context *c, const char *commit, const char *run, struct json_writer *j)
+{
+    struct side side = {0};
+    struct changed_code changes = {0};
+    const bool is_read = side_open(&side, run, &c->error) && changes_since(&changes, commit, &side, j, &c->error);
+    if (is_read && j)
+        changes_json(&changes, j);
+    else if (is_read)
+        changes_print(&changes, options.verbose, stdout);
+    changed_code_fini(&changes);
+    side_close(&side);
+    return is_read ? DRD_EXIT_DIFFERS : cmd_failed(c);
+}
+
+/* --- the command --- */
+
 static bool check_count(struct cmd_context *c)
 {
-    bool narrowed =
-        options.stat || options.context >= 0 || options.nodes.count || options.kinds.count || options.ignored.count;
-    if (options.with && narrowed)
+    if (options.with && has_event_options())
         return error_set(&c->error, DRD_EXIT_USAGE, "--with cannot be used with any option except --json");
     if (c->argc == (options.with ? 1 : 2))
         return true;
@@ -405,13 +486,17 @@ static int run_diff(struct cmd_context *c)
 
     struct json_writer j;
     jw_init(&j, stdout);
+    for (int i = 0; i < 2; i++) {
+        if (is_commit(c->argv[i]) && !is_commit(c->argv[!i]))
+            return diff_commit(c, c->argv[i], c->argv[!i], c->json ? &j : NULL);
+    }
     return diff_runs(c, c->argv[0], c->argv[1], c->json ? &j : NULL);
 }
 
 const struct drd_command cmd_diff = {
     .name = "diff",
     .summary = "compare two runs and show where they diverge",
-    .positional = "A B | --with BINARY RUN",
+    .positional = "A B | COMMIT RUN | --with BINARY RUN",
     .min = 1,
     .max = 2,
     .flags = CMD_PAGER | CMD_JSON | CMD_WAITS,
@@ -420,6 +505,8 @@ const struct drd_command cmd_diff = {
             "and whether builds, seeds, plans or inputs differ.\n"
             "For twins, which are simulated with one seed, shows the first step of Raft that\n"
             "differs. For other runs, shows their leaders, commits and logs side by side.\n"
+            "For runs of two commits, lists the changed functions that ran in the failed\n"
+            "test. The hash of a commit can stand for the run that passed.\n"
             "\n"
             "A and B are runs: a file, a prefix of a run id, @ (the latest), @~1 or @passed.\n"
             "RUN:n1 RUN:n2 shows the logs of two nodes side by side.\n"

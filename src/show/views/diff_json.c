@@ -1,5 +1,6 @@
 /* docs/schemas/diff.schema.json */
 #include "report/diff_logs.h"
+#include "views/diff_changes.h"
 #include "views/diff_screen.h"
 
 static void run_json(const struct diff_screen *s, int side, struct json_writer *j)
@@ -106,6 +107,11 @@ void diff_screen_json(const struct diff_screen *s, struct json_writer *j)
     first_step_json(s, j);
     logs_part_json(c, j);
     jw_put_string(j, "bisect", b.command);
+    jw_key(j, "changes");
+    if (s->changes)
+        changes_json(s->changes, j);
+    else
+        jw_null(j);
     race_json(s, j);
     jw_put_bool(j, "differs", comparison_differs(c));
     diff_json(&c->diff, j);

@@ -12,6 +12,7 @@
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "views/diff_changes.h"
 #include "views/step_fields.h"
 #include "views/step_moment.h"
 
@@ -72,6 +73,8 @@ static void head_print(const struct diff_screen *s, FILE *out)
         sentence_print(s, "", comparison_input_text(c, 0), out);
     else
         diff_print_inputs(s->view, out);
+    if (s->changes)
+        changes_print(s->changes, s->is_verbose, out);
 }
 
 /* ---- the first step ---- */

@@ -10,11 +10,15 @@
 #define DIFF_SCREEN_COLUMNS 80
 #define DIFF_SCREEN_GAP 2 /* between two columns */
 
+struct changed_code;
+
 struct diff_screen {
     const struct comparison *comparison;
     const struct diff_view *view;
     struct step_view steps[2];
     bool color;
+    const struct changed_code *changes; /* NULL: the runs are not a failure and a run of a commit without it */
+    bool is_verbose;
 };
 
 void diff_screen_print(const struct diff_screen *s); /* and the sections after it */

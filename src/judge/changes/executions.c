@@ -1,0 +1,285 @@
+#include "changes/executions.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "changes/statements.h"
+#include "probe/process_files.h"
+#include "store/commit.h"
+#include "util/alloc.h"
+#include "util/search.h"
+#include "util/text.h"
+
+bool execution_precedes(const struct execution *a, const struct execution *b)
+{
+    assert(a->process && b->process);
+    if (a->time != b->time)
+        return a->time < b->time;
+    return a->process == b->process ? a->order < b->order : a->process < b->process;
+}
+
+/* ---- the changed lines of a program or library ---- */
+
+struct object {
+    struct line_site {
+        uint64_t address; /* in its file */
+        struct traced_line *line;
+    } *site;
+    size_t sites;
+};
+
+struct object_reading {
+    struct executions *all;
+    struct object *object;
+    const struct file_table *table;
+};
+
+static void statement_add(void *context, const struct changed_statement *s)
+{
+    const struct object_reading *r = context;
+    const struct file_table *t = r->table;
+    const uint64_t function_key = map_pair_key((uintptr_t)t->file, s->function->line);
+    struct traced_function *function = map_get(&r->all->functions, function_key);
+    if (!function) {
+        function = xmemdup(&(struct traced_function){xstrdup(s->function->name), t->file}, sizeof *function);
+        map_put(&r->all->functions, function_key, function);
+    }
+
+    const uint64_t key = map_pair_key(function_key, s->line);
+    struct traced_line *line = map_get(&r->all->lines, key);
+    if (!line) {
+        line = xmemdup(&(struct traced_line){function, s->line, .deleted_line = s->deleted_line}, sizeof *line);
+        map_put(&r->all->lines, key, line);
+    }
+    for (size_t i = file_table_row(t, s->code_line); i < t->rows && t->row[i].line == s->code_line; i++)
+        *ARRAY_ADD(r->object->site, r->object->sites) = (struct line_site){t->row[i].address, line};
+}
+
+static const struct object *object_read(struct executions *all, const struct run_files *files,
+                                        const struct tracer_object *file)
+{
+    const uint64_t key = map_pair_key(map_text_key(file->path), map_key(file->id.byte, file->id.length));
+    struct object *o = map_get(&all->objects, key);
+    if (o)
+        return o;
+    map_put(&all->objects, key, o = xcalloc(1, sizeof *o));
+    if (!commit_may_build(file->path))
+        return o;
+
+    struct line_table table = line_table_read(files, file);
+    for (size_t i = 0; i < table.files; i++)
+        changed_statements_visit(table.file[i], statement_add, &(struct object_reading){all, o, table.file[i]});
+    if (!table.has_lines && !all->bare_object && run_files_has_object(files, file->path))
+        all->bare_object = xstrdup(file->path);
+    line_table_fini(&table);
+    return o;
+}
+
+/* ---- the replay of one process ---- */
+
+struct pass {
+    struct executions *all;
+    const struct run_files *files;
+    const struct failed_span *span;
+    const struct store_process *process;
+    uint64_t *time;
+    bool is_of_test; /* The test failed in this process. */
+
+    struct tests *tests; /* NULL unless the span has a scope here */
+    bool has_begun;      /* the test of that scope */
+    struct site first, last;
+    struct site *site;
+    struct traced_line **line; /* of each site */
+    size_t sites, lines;
+    struct map is_line; /* by cookie */
+    bool is_armed;
+    size_t executions;
+};
+
+static bool is_line(void *context, const void *cookie)
+{
+    const struct pass *pass = context;
+    return map_get(&pass->is_line, (uintptr_t)cookie) != NULL;
+}
+
+static bool is_same(void *line, const void *cookie)
+{
+    return line == cookie;
+}
+
+static void lines_arm(struct pass *pass, struct session *s, bool is_armed)
+{
+    if (pass->is_armed == is_armed)
+        return;
+    pass->is_armed = is_armed;
+    if (!is_armed)
+        session_remove(s, is_line, pass);
+    for (size_t i = 0; is_armed && i < pass->sites; i++) {
+        if (!pass->line[i]->has_run_here)
+            session_add(s, &pass->site[i], false, pass->line[i]);
+    }
+}
+
+static void sites_add(struct pass *pass, const struct tracer_object *file)
+{
+    const struct object *o = object_read(pass->all, pass->files, file);
+    for (const struct line_site *at = o->site; at < o->site + o->sites; at++) {
+        at->line->has_run_here = at->line->first.process && at->line->first.time < pass->process->start;
+        *ARRAY_ADD(pass->site, pass->sites) = (struct site){.address = file->base + at->address};
+        *ARRAY_ADD(pass->line, pass->lines) = at->line;
+        map_put(&pass->is_line, (uintptr_t)at->line, pass);
+    }
+}
+
+static void visit_watch(struct session *s, struct site *site, const struct tracer_visit *visit)
+{
+    site->address = visit->point.address;
+    if (visit->number)
+        session_add(s, site, false, site);
+}
+
+static bool pass_begin(void *context, struct session *s, struct program *p, const struct store_process *process,
+                       struct drd_error *e)
+{
+    struct pass *pass = context;
+    const struct failed_span *span = pass->span;
+    (void)e;
+    for (size_t i = 0; i < p->files; i++)
+        sites_add(pass, &p->file[i]);
+
+    const uint64_t from = COUNT_BEFORE(at, process->events, pass->time[at] < span->begin);
+    const uint64_t until = COUNT_BEFORE(at, process->events, pass->time[at] <= span->end);
+    const uint64_t failure = pass->is_of_test ? span->event : TRACER_NO_EVENT;
+    session_until(s, until < process->events ? MIN(until, failure) : failure);
+    if (pass->is_of_test) {
+        visit_watch(s, &pass->first, &span->first);
+        visit_watch(s, &pass->last, &span->last);
+    }
+    if (pass->is_of_test && span->scope.run) {
+        pass->tests = tests_create(s, p, pass->files->store, process);
+    } else if (!pass->is_of_test || !span->first.number) {
+        session_from(s, MIN(from, until));
+        lines_arm(pass, s, true);
+    }
+    return true;
+}
+
+static void pass_end(void *context)
+{
+    const struct pass *pass = context;
+    tests_destroy(pass->tests);
+}
+
+/* Until the failed test begins, only the tests around it have breakpoints. Later, other tests may run in parallel. */
+static void scope_enter(struct pass *pass, struct hit *h)
+{
+    const struct test_scope *now = tests_scope(pass->tests, h);
+    const struct test_scope *failed = &pass->span->scope;
+    const bool is_inside = now->run && test_scopes_nest(now, failed);
+    pass->has_begun |= is_inside && text_is(now->name, failed->name);
+    lines_arm(pass, h->session, is_inside || pass->has_begun);
+}
+
+static void line_see(struct pass *pass, struct traced_line *line, struct hit *h)
+{
+    if (line->has_run_here || !test_scopes_nest(tests_scope(pass->tests, h), &pass->span->scope))
+        return;
+
+    const uint64_t event = MIN(h->machine.stop->event, pass->process->events);
+    const uint64_t time = event ? pass->time[event - 1] : pass->process->start;
+    const struct execution now = {pass->process, h->event, time, pass->executions++};
+    if (!line->first.process || execution_precedes(&now, &line->first))
+        line->first = now;
+    line->has_run_here = true;
+    session_remove(h->session, is_same, line);
+}
+
+static enum session_next pass_hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
+{
+    struct pass *pass = context;
+    (void)e;
+    if (cookie == &pass->last)
+        return visits_are_equal(&h->visit, &pass->span->last) ? SESSION_LEAVE : SESSION_GO_ON;
+    if (cookie == &pass->first)
+        lines_arm(pass, h->session, pass->is_armed || visits_are_equal(&h->visit, &pass->span->first));
+    else if (pass->tests && tests_hit(pass->tests, cookie, h))
+        scope_enter(pass, h);
+    else
+        line_see(pass, cookie, h);
+    return SESSION_GO_ON;
+}
+
+static bool process_replay(struct pass *pass, const struct conclusion_run *run, struct drd_error *e)
+{
+    const struct session_client client = {pass,
+                                          pass_begin,
+                                          pass_hit,
+                                          pass_end,
+                                          .counts_visits = true,
+                                          .avoids_hooks = true,
+                                          .question = "which changed lines ran"};
+    const struct probe_run replay = {run->store, run->process, run->processes, .is_implicit = true};
+    bool *wanted = xcalloc(run->processes, sizeof *wanted);
+    wanted[pass->process - run->process] = true;
+    pass->time = event_times_read(run->store, pass->process);
+    const bool is_replayed = session_run(&replay, wanted, &client, e);
+    free(wanted);
+    free(pass->time);
+    free(pass->site);
+    free(pass->line);
+    map_fini(&pass->is_line);
+    return is_replayed;
+}
+
+/* ---- all processes ---- */
+
+/* It needs no replay, so shells and test runners cost little. If a file is gone, the replay will say so. */
+static bool may_run_changes(struct executions *all, const struct run_files *files, const struct conclusion_run *run,
+                            const struct store_process *p)
+{
+    while (p && p->forked && p->parent < p->number)
+        p = store_process_find(run->process, run->processes, p->parent);
+    if (!p)
+        return false;
+
+    struct process_files f;
+    program_close(process_files_open(&f, run->store, p, UINT64_MAX));
+    bool has_sites = f.lacks_file;
+    for (size_t i = 0; i < f.files; i++)
+        has_sites |= object_read(all, files, &f.file[i])->sites > 0;
+    process_files_close(&f);
+    return has_sites;
+}
+
+void executions_find(struct executions *out, const struct run_files *files, const struct conclusion_run *run,
+                     const struct failed_span *span)
+{
+    *out = (struct executions){0};
+    for (const struct store_process *p = run->process; p < run->process + run->processes; p++) {
+        const bool is_in_span = p->start <= span->end && (!p->end || p->end >= span->begin);
+        if (!p->number || !p->events || !is_in_span || !may_run_changes(out, files, run, p))
+            continue;
+
+        struct drd_error e = {0};
+        struct pass pass = {out, files, span, p, .is_of_test = p->number == span->process};
+        if (!process_replay(&pass, run, &e) && !out->unreplayed++)
+            out->error = e;
+    }
+}
+
+void executions_fini(struct executions *all)
+{
+    for (size_t i = 0; i < all->functions.capacity; i++) {
+        const struct traced_function *f = all->functions.slot[i].value;
+        free(f ? f->name : NULL);
+    }
+    for (size_t i = 0; i < all->objects.capacity; i++) {
+        const struct object *o = all->objects.slot[i].value;
+        free(o ? o->site : NULL);
+    }
+    map_free(&all->functions);
+    map_free(&all->lines);
+    map_free(&all->objects);
+    free(all->bare_object);
+}

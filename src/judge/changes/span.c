@@ -1,0 +1,286 @@
+#include "changes/span.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "source/files.h"
+#include "source/syntax.h"
+#include "trace/record.h"
+#include "tracer/tracer_stack.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+uint64_t *event_times_read(struct store *s, const struct store_process *p)
+{
+    uint64_t *time = xcalloc(p->events + 1, sizeof *time);
+    struct stream *stream = stream_open(s, p->number, NULL);
+    struct trace_event event;
+    uint64_t now = p->start;
+    for (uint64_t i = 0; i < p->events; i++) {
+        if (stream && stream_next(stream, &event, NULL) > 0)
+            now = MAX(now, event.time);
+        time[i] = now;
+    }
+    stream_close(stream);
+    return time;
+}
+
+/* ---- without a replay ---- */
+
+/* pytest names its current test in the environment, which the test's servers inherit. */
+static bool is_started_by_pytest(struct store *s, const struct store_process *p, const char *test)
+{
+    struct trace_event event;
+    struct manifest m = {0};
+    struct stream *stream = p->forked ? NULL : stream_open(s, p->number, NULL);
+    char *variable = xasprintf("PYTEST_CURRENT_TEST=%s (", test);
+    bool is_found = false;
+    if (stream && stream_next(stream, &event, NULL) > 0 && event.code == TRACE_START &&
+        manifest_parse(&m, event.raw.data, event.raw.length, NULL)) {
+        for (char **entry = m.env; *entry && !is_found; entry++)
+            is_found = text_starts(*entry, variable);
+    }
+    free(variable);
+    manifest_fini(&m);
+    stream_close(stream);
+    return is_found;
+}
+
+/* When the failed test began, as far as the run's processes show that. */
+static void begin_read(struct failed_span *span, const struct conclusion_run *run)
+{
+    const struct store_process *own = store_process_find(run->process, run->processes, span->process);
+    const char *test = span->item ? span->item->test : "";
+    if (!own || !store_process_is_helper(own))
+        return;
+
+    span->is_one_test = own->forked; /* as munit and Check run their tests */
+    if (own->forked || *test)
+        span->begin = own->start;
+    for (const struct store_process *p = own + 1; strstr(test, ".py::") && p < run->process + run->processes; p++) {
+        if (is_started_by_pytest(run->store, p, test)) {
+            span->begin = p->start;
+            span->is_one_test = true;
+            return;
+        }
+    }
+}
+
+/* What follows a node's crash is no more its cause than a tear-down is. */
+static void end_read(struct failed_span *span, const struct conclusion *c, const struct conclusion_run *run,
+                     const struct moment *m)
+{
+    const uint32_t dead = m->at.process ? 0 : c->failure.crash.process;
+    const struct store_process *crashed = c->crashed ?: store_process_find(run->process, run->processes, dead);
+    const bool has_only_violation = !conclusion_is_red(c) && c->verdict.violated;
+    *span = (struct failed_span){.item = c->failure.items ? c->failure.item : NULL, .end = UINT64_MAX};
+    if (m->at.process) {
+        span->process = m->at.process;
+        span->event = m->at.sequence;
+        span->end = m->at.time;
+        span->has_late_end = m->source == MOMENT_UNKNOWN;
+    } else if (crashed) {
+        span->process = crashed->number;
+        span->event = TRACER_NO_EVENT;
+    } else if (has_only_violation) {
+        span->end = store_processes_begin(run->process, run->processes) + c->verdict.violated;
+    }
+    if (crashed && crashed->end)
+        span->end = MIN(span->end, crashed->end);
+}
+
+/* ---- with a replay of the test's process ---- */
+
+struct begun_test {
+    struct test_scope scope;
+    uint64_t event;
+};
+
+struct set_jump {
+    struct tracer_visit visit;
+    size_t depth; /* of the stack */
+};
+
+struct search {
+    struct failed_span *span;
+    const struct conclusion_run *run;
+    bool has_call; /* The span's event follows a call of Go or Rust that failed the test. */
+    struct tests *tests;
+    struct sites failing_call, set_jump, long_jump;
+    struct unwinder *unwinder;
+
+    struct begun_test *begun;
+    size_t beguns;
+    struct map jumps; /* a set_jump, by the address of its buffer */
+    struct test_scope failed;
+};
+
+static void sites_watch(struct session *s, struct sites *sites)
+{
+    for (size_t i = 0; i < sites->count; i++)
+        session_add(s, &sites->site[i], false, sites);
+}
+
+static bool search_begin(void *context, struct session *s, struct program *p, const struct store_process *process,
+                         struct drd_error *e)
+{
+    struct search *search = context;
+    const struct failure_item *item = search->span->item;
+    (void)e;
+    search->tests = tests_create(s, p, search->run->store, process);
+    if (search->has_call && p->go && item->kind == FAILURE_PANIC) {
+        resolve_place(p, "gopanic(...)", "runtime", NULL, &search->failing_call);
+    } else if (search->has_call && p->go) {
+        resolve_place(p, "(*common).Fail(...)", "testing", NULL, &search->failing_call);
+    } else if (search->has_call) {
+        symbols_resolve(p, "panic_with_hook", &search->failing_call);
+    } else if (item->line && syntax_is_c_file(item->file)) {
+        symbols_resolve_libc(p, "__sigsetjmp", &search->set_jump);
+        symbols_resolve_libc(p, "siglongjmp", &search->long_jump);
+        symbols_resolve_libc(p, "__longjmp_chk", &search->long_jump);
+    }
+    sites_watch(s, &search->failing_call);
+    sites_watch(s, &search->set_jump);
+    sites_watch(s, &search->long_jump);
+    session_until(s, search->span->event);
+    return true;
+}
+
+static void search_end(void *context)
+{
+    struct search *search = context;
+    unwinder_destroy(search->unwinder);
+    tests_destroy(search->tests);
+    sites_fini(&search->failing_call);
+    sites_fini(&search->set_jump);
+    sites_fini(&search->long_jump);
+}
+
+static struct stack_trace trace_read(struct search *search, const struct hit *h)
+{
+    struct stack_trace trace = {0};
+    search->unwinder = search->unwinder ?: tracer_unwinder(h->machine.tracer);
+    if (search->unwinder)
+        unwinder_trace(search->unwinder, tracer_memory(h->machine.tracer), h->machine.stop->registers.value, &trace);
+    return trace;
+}
+
+/* A harness in C calls setjmp before a test, and a failed assertion jumps back there. The harness may print the failure
+ * after the tear-down, or after all tests. */
+static bool jump_fails_test(struct search *search, const struct hit *h, const struct set_jump *target)
+{
+    const struct failure_item *item = search->span->item;
+    struct stack_trace left = trace_read(search, h);
+    if (left.depth <= target->depth)
+        return false;
+
+    const struct stack_frame *frame;
+    left.depth -= target->depth - 1;
+    for (size_t i = unwinder_name(search->unwinder, &left, &frame); i-- > 0;) {
+        const struct replay_frame *f = &frame[i].frame;
+        if (f->line == item->line && text_is(text_base_name(f->file), text_base_name(item->file)))
+            return true;
+    }
+    return false;
+}
+
+static enum session_next jump_see(struct search *search, const void *cookie, const struct hit *h)
+{
+    const uint64_t buffer = h->machine.stop->registers.value[RDI];
+    struct set_jump *target = map_get(&search->jumps, buffer);
+    if (cookie == &search->set_jump) {
+        if (!target)
+            map_put(&search->jumps, buffer, target = xmalloc(sizeof *target));
+        *target = (struct set_jump){h->visit, trace_read(search, h).depth};
+        return SESSION_GO_ON;
+    }
+    if (!target || !target->depth || !jump_fails_test(search, h, target))
+        return SESSION_GO_ON;
+
+    search->span->last = h->visit;
+    if (!search->span->is_one_test)
+        search->span->first = target->visit;
+    return SESSION_LEAVE;
+}
+
+/* Go may recover from earlier panics since the previous event. But a test's first error is its failure. */
+static enum session_next search_hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
+{
+    struct search *search = context;
+    (void)e;
+    if (tests_hit(search->tests, cookie, h)) {
+        const struct test_scope *scope = tests_scope(search->tests, h);
+        if (scope->run)
+            *ARRAY_ADD(search->begun, search->beguns) = (struct begun_test){*scope, h->visit.event};
+        return SESSION_GO_ON;
+    }
+    if (cookie != &search->failing_call)
+        return jump_see(search, cookie, h);
+    if (h->visit.event != search->span->event)
+        return SESSION_GO_ON;
+
+    search->span->last = h->visit;
+    search->failed = *tests_scope(search->tests, h);
+    return h->program->go && search->span->item->kind == FAILURE_PANIC ? SESSION_GO_ON : SESSION_LEAVE;
+}
+
+/* The test with the printed name; or else the test that made the failing call; or else the latest. */
+static struct test_scope scope_choose(const struct search *search)
+{
+    const char *name = search->span->item->test;
+    for (size_t i = search->beguns; i-- > 0 && !text_is(search->failed.name, name);) {
+        if (text_is(search->begun[i].scope.name, name))
+            return search->begun[i].scope;
+    }
+    const bool is_latest = !search->failed.run && *name && search->beguns;
+    return is_latest ? search->begun[search->beguns - 1].scope : search->failed;
+}
+
+static void span_narrow(struct failed_span *span, const struct conclusion_run *run, bool has_call)
+{
+    const struct store_process *p = store_process_find(run->process, run->processes, span->process);
+    assert(p && span->item);
+    struct search search = {span, run, .has_call = has_call};
+    const struct session_client client = {&search,
+                                          search_begin,
+                                          search_hit,
+                                          search_end,
+                                          .counts_visits = true,
+                                          .avoids_hooks = true,
+                                          .question = "when the failed test began"};
+    bool *wanted = xcalloc(run->processes, sizeof *wanted);
+    wanted[p - run->process] = true;
+    const struct probe_run replay = {run->store, run->process, run->processes, .is_implicit = true};
+    if (session_run(&replay, wanted, &client, &(struct drd_error){0}))
+        span->scope = scope_choose(&search);
+    free(wanted);
+
+    uint64_t first = span->first.event;
+    for (size_t i = search.beguns; i-- > 0;) {
+        if (search.begun[i].scope.run == span->scope.run)
+            first = search.begun[i].event;
+    }
+    free(search.begun);
+    map_free(&search.jumps);
+
+    uint64_t *time = event_times_read(run->store, p);
+    span->is_one_test |= span->scope.run || span->first.number;
+    if (first)
+        span->begin = time[MIN(first, p->events) - 1];
+    if (span->last.number && span->last.event < MIN(span->event, p->events))
+        span->end = MIN(span->end, time[span->last.event]);
+    free(time);
+}
+
+struct failed_span failed_span_find(const struct conclusion *c, const struct conclusion_run *run)
+{
+    struct failed_span span;
+    const struct moment m = c->moment.awaits_replay ? moment_find(run->store, run->process, run->processes) : c->moment;
+    end_read(&span, c, run, &m);
+    begin_read(&span, run);
+    const bool may_have_harness = span.item && (!*span.item->file || source_is_native(span.item->file));
+    if (span.process && may_have_harness)
+        span_narrow(&span, run, m.source == MOMENT_CALL);
+    return span;
+}
