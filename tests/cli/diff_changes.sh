@@ -92,7 +92,7 @@ int main(int argc, char **argv)
         return later(), earlier(), reset(&match), acknowledged(&match, 2) != 2;
     run(earlier), run(failing), run(later);
     if (line && !forks)
-        printf("test.c:%d: error: the index is wrong\n", line);
+        printf("not ok 2 - failing #test.c:%d: the index is wrong\n", line);
     return line != 0;
 }
 END
@@ -168,6 +168,8 @@ lacks 'changed'
 refuse 125 '*has no failure*' "$drd" diff "$good" harmless.drd
 refuse 125 '*ran at commit*' "$drd" diff "$bad" fail.drd
 refuse 125 '*git lacks commit 0123456*' "$drd" diff 0123456789ab fail.drd
+expect 0 "$drd" pack --redact -o redacted.drd fail.drd
+refuse 125 '*is redacted*' "$drd" diff "$good" redacted.drd
 refuse 129 '*by nodes or events' "$drd" diff --stat "$good" fail.drd
 
 # An edit after the run changes nothing. An edit before it does.

@@ -3,7 +3,7 @@
 # member that it does not describe, none missing that it promises. (drd explain: traces.sh)
 #   json.sh BUILD SCRATCH
 # long: every command, with each of its outputs
-# needs: jsonschema
+# needs: git jsonschema
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 docs=$here/../../docs traces=$here/../../traces
@@ -117,6 +117,14 @@ got=0
 prints bisect 0 "$drd" bisect --json "$traces/T07.drd" -- sh -c 'cat >state; ! grep -q "\"violations\":\[{" state'
 /usr/bin/python3 valid.py "$docs/schemas/state.schema.json" state >errors || wrong "drd.state/1: $(cat errors)"
 prints diff 1 "$drd" diff --json "$traces/T01.drd" "$traces/T02.drd"
+(
+    . "$here/diff_changes.inc"
+    git init -q changed && cd changed && cp ../valid.py .
+    echo 'int main(void) { return 0; }' >main.c && good=$(commit main.c)
+    sed -i s/0/1/ main.c && commit main.c >/dev/null && cc -g -o main main.c
+    expect 1 "$drd" record -o failed.drd -- ./main
+    prints diff.changes 1 "$drd" diff --json "$good" failed.drd
+)
 expect 0 "$drd" tag good @~1
 prints tag 0 "$drd" tag --json
 prints notes 0 "$drd" notes --json @

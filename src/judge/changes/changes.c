@@ -5,6 +5,7 @@
 
 #include "source/files.h"
 #include "store/origin.h"
+#include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -45,16 +46,24 @@ static void bad_edit_note(void *changes, struct tracked_file *f)
     path_add(&c->edited[COMMIT_BAD], f->path);
 }
 
+static bool has_untraced_change(const struct tracked_file *f)
+{
+    const bool is_source = source_is_native(f->path) || source_is_of_jvm(f->path) || source_is_script(f->path);
+    bool is_traced = f->text != NULL;
+    for (size_t i = 0; i < f->hunks; i++)
+        is_traced &= f->hunk[i].has_code;
+    return f->old_path && is_source && !f->is_edited && !is_traced;
+}
+
+/* The files that the programs were built from come first. Only those have been read. */
 static void omissions_list(struct changed_code *c)
 {
     const struct repository *r = &c->repository;
-    for (const struct tracked_file *f = r->file; f < r->file + r->files; f++) {
-        const bool is_source = source_is_native(f->path) || source_is_of_jvm(f->path) || source_is_script(f->path);
-        bool is_traced = f->text != NULL;
-        for (size_t i = 0; i < f->hunks; i++)
-            is_traced &= f->hunk[i].has_code;
-        if (f->old_path && is_source && !f->is_edited && !is_traced)
-            *ARRAY_ADD(c->untraced.path, c->untraced.count) = f->path;
+    for (int is_read = 1; is_read >= 0; is_read--) {
+        for (const struct tracked_file *f = r->file; f < r->file + r->files; f++) {
+            if ((f->text != NULL) == is_read && has_untraced_change(f))
+                *ARRAY_ADD(c->untraced.path, c->untraced.count) = f->path;
+        }
     }
     for (size_t i = 0; i < r->submodules; i++) {
         if (r->submodule[i].has_changed)
@@ -105,7 +114,9 @@ void changed_code_read(struct changed_code *c, const struct changes_request *req
     *c = (struct changed_code){0};
     text_copy(request->good_commit, c->commit[COMMIT_GOOD], COMMIT_SIZE);
     commit_of_run(s, c->commit[COMMIT_BAD]);
-    repository_choose(c, s);
+    c->is_redacted = !store_has(s, STORE_STREAMS);
+    if (!c->is_redacted)
+        repository_choose(c, s);
     if (c->state != REPOSITORY_READ)
         return;
 

@@ -20,6 +20,7 @@ struct path_list {
 
 struct changed_code {
     char commit[COMMIT_SIDES][COMMIT_SIZE];
+    bool is_redacted;
     enum repository_state state; /* Nothing below is set unless it is REPOSITORY_READ. */
     struct repository repository;
     struct failed_span span;

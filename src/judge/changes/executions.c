@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "changes/event_order.h"
 #include "changes/statements.h"
 #include "probe/process_files.h"
 #include "store/commit.h"
@@ -11,12 +12,13 @@
 #include "util/search.h"
 #include "util/text.h"
 
+/* To remove a breakpoint, the tracer sets all others again. This many take about as long as one needless stop. */
+#define SITES_PER_STOP 400
+
 bool execution_precedes(const struct execution *a, const struct execution *b)
 {
     assert(a->process && b->process);
-    if (a->time != b->time)
-        return a->time < b->time;
-    return a->process == b->process ? a->order < b->order : a->process < b->process;
+    return a->rank != b->rank ? a->rank < b->rank : a->order < b->order;
 }
 
 /* ---- the changed lines of a program or library ---- */
@@ -83,7 +85,8 @@ struct pass {
     const struct run_files *files;
     const struct failed_span *span;
     const struct store_process *process;
-    uint64_t *time;
+    const struct process_ranks *ranks;
+    uint64_t from;   /* its first event in the span */
     bool is_of_test; /* The test failed in this process. */
 
     struct tests *tests; /* NULL unless the span has a scope here */
@@ -95,6 +98,7 @@ struct pass {
     struct map is_line; /* by cookie */
     bool is_armed;
     size_t executions;
+    size_t spent_hits; /* since the breakpoints of lines that have run were last removed */
 };
 
 static bool is_line(void *context, const void *cookie)
@@ -103,9 +107,10 @@ static bool is_line(void *context, const void *cookie)
     return map_get(&pass->is_line, (uintptr_t)cookie) != NULL;
 }
 
-static bool is_same(void *line, const void *cookie)
+static bool is_spent(void *pass, const void *cookie)
 {
-    return line == cookie;
+    const struct traced_line *line = cookie;
+    return is_line(pass, cookie) && line->has_run_here;
 }
 
 static void lines_arm(struct pass *pass, struct session *s, bool is_armed)
@@ -125,7 +130,7 @@ static void sites_add(struct pass *pass, const struct tracer_object *file)
 {
     const struct object *o = object_read(pass->all, pass->files, file);
     for (const struct line_site *at = o->site; at < o->site + o->sites; at++) {
-        at->line->has_run_here = at->line->first.process && at->line->first.time < pass->process->start;
+        at->line->has_run_here = at->line->first.process && at->line->first.rank < pass->ranks->rank[0];
         *ARRAY_ADD(pass->site, pass->sites) = (struct site){.address = file->base + at->address};
         *ARRAY_ADD(pass->line, pass->lines) = at->line;
         map_put(&pass->is_line, (uintptr_t)at->line, pass);
@@ -148,10 +153,8 @@ static bool pass_begin(void *context, struct session *s, struct program *p, cons
     for (size_t i = 0; i < p->files; i++)
         sites_add(pass, &p->file[i]);
 
-    const uint64_t from = COUNT_BEFORE(at, process->events, pass->time[at] < span->begin);
-    const uint64_t until = COUNT_BEFORE(at, process->events, pass->time[at] <= span->end);
-    const uint64_t failure = pass->is_of_test ? span->event : TRACER_NO_EVENT;
-    session_until(s, until < process->events ? MIN(until, failure) : failure);
+    if (pass->ranks->events < process->events)
+        session_until(s, pass->ranks->events);
     if (pass->is_of_test) {
         visit_watch(s, &pass->first, &span->first);
         visit_watch(s, &pass->last, &span->last);
@@ -159,7 +162,7 @@ static bool pass_begin(void *context, struct session *s, struct program *p, cons
     if (pass->is_of_test && span->scope.run) {
         pass->tests = tests_create(s, p, pass->files->store, process);
     } else if (!pass->is_of_test || !span->first.number) {
-        session_from(s, MIN(from, until));
+        session_from(s, pass->from);
         lines_arm(pass, s, true);
     }
     return true;
@@ -181,18 +184,24 @@ static void scope_enter(struct pass *pass, struct hit *h)
     lines_arm(pass, h->session, is_inside || pass->has_begun);
 }
 
-static void line_see(struct pass *pass, struct traced_line *line, struct hit *h)
+static void first_execution_note(struct pass *pass, struct traced_line *line, struct hit *h)
 {
-    if (line->has_run_here || !test_scopes_nest(tests_scope(pass->tests, h), &pass->span->scope))
-        return;
-
-    const uint64_t event = MIN(h->machine.stop->event, pass->process->events);
-    const uint64_t time = event ? pass->time[event - 1] : pass->process->start;
-    const struct execution now = {pass->process, h->event, time, pass->executions++};
+    const uint64_t past = MIN(h->machine.stop->event, pass->ranks->events);
+    const uint64_t rank = pass->ranks->rank[past ? past - 1 : 0];
+    const struct execution now = {pass->process, h->event, rank, pass->executions++};
     if (!line->first.process || execution_precedes(&now, &line->first))
         line->first = now;
     line->has_run_here = true;
-    session_remove(h->session, is_same, line);
+}
+
+static void line_see(struct pass *pass, struct traced_line *line, struct hit *h)
+{
+    if (!line->has_run_here && test_scopes_nest(tests_scope(pass->tests, h), &pass->span->scope))
+        first_execution_note(pass, line, h);
+    if (line->has_run_here && ++pass->spent_hits * SITES_PER_STOP >= pass->sites) {
+        session_remove(h->session, is_spent, pass);
+        pass->spent_hits = 0;
+    }
 }
 
 static enum session_next pass_hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
@@ -222,10 +231,8 @@ static bool process_replay(struct pass *pass, const struct conclusion_run *run, 
     const struct probe_run replay = {run->store, run->process, run->processes, .is_implicit = true};
     bool *wanted = xcalloc(run->processes, sizeof *wanted);
     wanted[pass->process - run->process] = true;
-    pass->time = event_times_read(run->store, pass->process);
     const bool is_replayed = session_run(&replay, wanted, &client, e);
     free(wanted);
-    free(pass->time);
     free(pass->site);
     free(pass->line);
     map_fini(&pass->is_line);
@@ -256,16 +263,20 @@ void executions_find(struct executions *out, const struct run_files *files, cons
                      const struct failed_span *span)
 {
     *out = (struct executions){0};
-    for (const struct store_process *p = run->process; p < run->process + run->processes; p++) {
-        const bool is_in_span = p->start <= span->end && (!p->end || p->end >= span->begin);
-        if (!p->number || !p->events || !is_in_span || !may_run_changes(out, files, run, p))
+    struct event_order order = event_order_read(run, span);
+    for (size_t i = 0; i < run->processes; i++) {
+        const struct store_process *p = &run->process[i];
+        const struct process_ranks *ranks = &order.process[i];
+        const uint64_t from = COUNT_BEFORE(at, ranks->events, ranks->rank[at] < order.begin);
+        if (!p->number || from == ranks->events || !may_run_changes(out, files, run, p))
             continue;
 
         struct drd_error e = {0};
-        struct pass pass = {out, files, span, p, .is_of_test = p->number == span->process};
+        struct pass pass = {out, files, span, p, ranks, from, .is_of_test = p->number == span->end.process};
         if (!process_replay(&pass, run, &e) && !out->unreplayed++)
             out->error = e;
     }
+    event_order_fini(&order);
 }
 
 void executions_fini(struct executions *all)

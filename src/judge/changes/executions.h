@@ -8,7 +8,7 @@
 struct execution {
     const struct store_process *process; /* NULL: there was none */
     uint64_t event;                      /* the next one */
-    uint64_t time;                       /* of the previous one */
+    uint64_t rank;                       /* of the previous one, as in event_order.h */
     size_t order;                        /* among those of its process */
 };
 

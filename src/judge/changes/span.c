@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "source/files.h"
 #include "source/syntax.h"
@@ -10,21 +9,6 @@
 #include "tracer/tracer_stack.h"
 #include "util/alloc.h"
 #include "util/text.h"
-
-uint64_t *event_times_read(struct store *s, const struct store_process *p)
-{
-    uint64_t *time = xcalloc(p->events + 1, sizeof *time);
-    struct stream *stream = stream_open(s, p->number, NULL);
-    struct trace_event event;
-    uint64_t now = p->start;
-    for (uint64_t i = 0; i < p->events; i++) {
-        if (stream && stream_next(stream, &event, NULL) > 0)
-            now = MAX(now, event.time);
-        time[i] = now;
-    }
-    stream_close(stream);
-    return time;
-}
 
 /* ---- without a replay ---- */
 
@@ -50,17 +34,17 @@ static bool is_started_by_pytest(struct store *s, const struct store_process *p,
 /* When the failed test began, as far as the run's processes show that. */
 static void begin_read(struct failed_span *span, const struct conclusion_run *run)
 {
-    const struct store_process *own = store_process_find(run->process, run->processes, span->process);
+    const struct store_process *own = store_process_find(run->process, run->processes, span->end.process);
     const char *test = span->item ? span->item->test : "";
     if (!own || !store_process_is_helper(own))
         return;
 
     span->is_one_test = own->forked; /* as munit and Check run their tests */
     if (own->forked || *test)
-        span->begin = own->start;
+        span->begin = (struct span_event){own->number, 0};
     for (const struct store_process *p = own + 1; strstr(test, ".py::") && p < run->process + run->processes; p++) {
         if (is_started_by_pytest(run->store, p, test)) {
-            span->begin = p->start;
+            span->begin = (struct span_event){p->number, 0};
             span->is_one_test = true;
             return;
         }
@@ -71,23 +55,17 @@ static void begin_read(struct failed_span *span, const struct conclusion_run *ru
 static void end_read(struct failed_span *span, const struct conclusion *c, const struct conclusion_run *run,
                      const struct moment *m)
 {
-    const uint32_t dead = m->at.process ? 0 : c->failure.crash.process;
-    const struct store_process *crashed = c->crashed ?: store_process_find(run->process, run->processes, dead);
-    const bool has_only_violation = !conclusion_is_red(c) && c->verdict.violated;
-    *span = (struct failed_span){.item = c->failure.items ? c->failure.item : NULL, .end = UINT64_MAX};
+    *span = (struct failed_span){.item = c->failure.items ? c->failure.item : NULL};
+    span->crashed = c->crashed ? c->crashed->number : 0;
     if (m->at.process) {
-        span->process = m->at.process;
-        span->event = m->at.sequence;
-        span->end = m->at.time;
+        span->end = (struct span_event){m->at.process, m->at.sequence};
         span->has_late_end = m->source == MOMENT_UNKNOWN;
-    } else if (crashed) {
-        span->process = crashed->number;
-        span->event = TRACER_NO_EVENT;
-    } else if (has_only_violation) {
-        span->end = store_processes_begin(run->process, run->processes) + c->verdict.violated;
+    } else if (c->crashed || c->failure.crash.process) {
+        span->crashed = span->crashed ?: c->failure.crash.process;
+        span->end = (struct span_event){span->crashed, TRACER_NO_EVENT};
+    } else if (!conclusion_is_red(c) && c->verdict.violated) {
+        span->deadline = store_processes_begin(run->process, run->processes) + c->verdict.violated;
     }
-    if (crashed && crashed->end)
-        span->end = MIN(span->end, crashed->end);
 }
 
 /* ---- with a replay of the test's process ---- */
@@ -135,7 +113,7 @@ static bool search_begin(void *context, struct session *s, struct program *p, co
         resolve_place(p, "(*common).Fail(...)", "testing", NULL, &search->failing_call);
     } else if (search->has_call) {
         symbols_resolve(p, "panic_with_hook", &search->failing_call);
-    } else if (item->line && syntax_is_c_file(item->file)) {
+    } else if (!p->go && (!*item->file || syntax_is_c_file(item->file))) {
         symbols_resolve_libc(p, "__sigsetjmp", &search->set_jump);
         symbols_resolve_libc(p, "siglongjmp", &search->long_jump);
         symbols_resolve_libc(p, "__longjmp_chk", &search->long_jump);
@@ -143,7 +121,7 @@ static bool search_begin(void *context, struct session *s, struct program *p, co
     sites_watch(s, &search->failing_call);
     sites_watch(s, &search->set_jump);
     sites_watch(s, &search->long_jump);
-    session_until(s, search->span->event);
+    session_until(s, search->span->end.event);
     return true;
 }
 
@@ -166,6 +144,16 @@ static struct stack_trace trace_read(struct search *search, const struct hit *h)
     return trace;
 }
 
+/* A harness may print the place in a form that DRD takes for a part of the message, or of the test's name. */
+static bool failure_names_place(const struct failure_item *item, const struct replay_frame *f)
+{
+    char place[sizeof f->file + TEXT_MAX];
+    snprintf(place, sizeof place, "%s:%u:", text_base_name(f->file), f->line);
+    if (item->line)
+        return f->line == item->line && text_is(text_base_name(f->file), text_base_name(item->file));
+    return f->line && (strstr(item->test, place) || strstr(item->message, place));
+}
+
 /* A harness in C calls setjmp before a test, and a failed assertion jumps back there. The harness may print the failure
  * after the tear-down, or after all tests. */
 static bool jump_fails_test(struct search *search, const struct hit *h, const struct set_jump *target)
@@ -178,8 +166,7 @@ static bool jump_fails_test(struct search *search, const struct hit *h, const st
     const struct stack_frame *frame;
     left.depth -= target->depth - 1;
     for (size_t i = unwinder_name(search->unwinder, &left, &frame); i-- > 0;) {
-        const struct replay_frame *f = &frame[i].frame;
-        if (f->line == item->line && text_is(text_base_name(f->file), text_base_name(item->file)))
+        if (failure_names_place(item, &frame[i].frame))
             return true;
     }
     return false;
@@ -217,7 +204,7 @@ static enum session_next search_hit(void *context, void *cookie, struct hit *h, 
     }
     if (cookie != &search->failing_call)
         return jump_see(search, cookie, h);
-    if (h->visit.event != search->span->event)
+    if (h->visit.event != search->span->end.event)
         return SESSION_GO_ON;
 
     search->span->last = h->visit;
@@ -239,7 +226,7 @@ static struct test_scope scope_choose(const struct search *search)
 
 static void span_narrow(struct failed_span *span, const struct conclusion_run *run, bool has_call)
 {
-    const struct store_process *p = store_process_find(run->process, run->processes, span->process);
+    const struct store_process *p = store_process_find(run->process, run->processes, span->end.process);
     assert(p && span->item);
     struct search search = {span, run, .has_call = has_call};
     const struct session_client client = {&search,
@@ -264,13 +251,11 @@ static void span_narrow(struct failed_span *span, const struct conclusion_run *r
     free(search.begun);
     map_free(&search.jumps);
 
-    uint64_t *time = event_times_read(run->store, p);
     span->is_one_test |= span->scope.run || span->first.number;
     if (first)
-        span->begin = time[MIN(first, p->events) - 1];
-    if (span->last.number && span->last.event < MIN(span->event, p->events))
-        span->end = MIN(span->end, time[span->last.event]);
-    free(time);
+        span->begin = (struct span_event){p->number, first - 1};
+    if (span->last.number)
+        span->end.event = span->last.event;
 }
 
 struct failed_span failed_span_find(const struct conclusion *c, const struct conclusion_run *run)
@@ -280,7 +265,7 @@ struct failed_span failed_span_find(const struct conclusion *c, const struct con
     end_read(&span, c, run, &m);
     begin_read(&span, run);
     const bool may_have_harness = span.item && (!*span.item->file || source_is_native(span.item->file));
-    if (span.process && may_have_harness)
+    if (span.end.process && may_have_harness)
         span_narrow(&span, run, m.source == MOMENT_CALL);
     return span;
 }

@@ -416,22 +416,34 @@ static bool is_commit(const char *word)
     return git_is_hash(word) && !refs_resolve(word, path, &(struct drd_error){0});
 }
 
+/* Probes can take minutes in a suite, so they only look for a violation in a run whose tests have passed. */
+static bool failure_conclude(struct conclusion *c, const struct conclusion_run *run, struct drd_error *e)
+{
+    static const unsigned attempts[] = {CONCLUSION_UNPROBED, 0};
+    for (size_t i = 0; i < sizeof attempts / sizeof *attempts; i++) {
+        struct run_end end;
+        if (!conclusion_read(c, run, CONCLUSION_NO_ALIASES | attempts[i], e))
+            return false;
+        run_end_read(&end, c, run);
+        if (end.kind == RUN_END_FAILED)
+            return true;
+        conclusion_fini(c);
+        *c = (struct conclusion){0};
+    }
+    return error_set(e, DRD_EXIT_CANNOT, "the run has no failure; compare a commit with a run that failed");
+}
+
 static bool changes_since(struct changed_code *out, const char *commit, struct side *s, const struct json_writer *j,
                           struct drd_error *e)
 {
     const struct conclusion_run run = {s->view.store, s->view.process, s->view.count, NULL};
-    struct run_end end;
     char own[COMMIT_SIZE];
     if (*s->node || has_event_options())
         return error_set(e, DRD_EXIT_USAGE, "a commit and a run cannot be compared by nodes or events");
     if (!commit_of_run(run.store, own))
         return error_set(e, DRD_EXIT_CANNOT, "%s names no commit; record it in a git checkout", s->view.path);
-    if (!conclusion_read(&s->conclusion, &run, CONCLUSION_NO_ALIASES, e))
-        return false;
-    run_end_read(&end, &s->conclusion, &run);
-    if (end.kind != RUN_END_FAILED)
-        return error_set(e, DRD_EXIT_CANNOT, "%s has no failure; compare a commit with a run that failed",
-                         s->view.path);
+    if (!failure_conclude(&s->conclusion, &run, e))
+        return error_wrap(e, "%s", s->view.path);
 
     changed_code_read(out, &(struct changes_request){commit, NULL, &run, &s->conclusion, functions_shown(j)});
     char *problem = changes_problem_text(out);

@@ -30,6 +30,8 @@ char *changes_problem_text(const struct changed_code *c)
 {
     if (c->state == REPOSITORY_READ)
         return NULL;
+    if (c->is_redacted)
+        return xstrdup("the failed run is redacted, so it cannot be replayed");
     if (c->state == REPOSITORY_MISSING)
         return xstrdup("git found no repository here; run drd diff in a checkout of the project");
 

@@ -9,7 +9,7 @@
 
 /* Prints nothing if both runs have the same commit, without edits. */
 void changes_print(const struct changed_code *c, bool is_verbose, FILE *out);
-/* Why git could not compare the commits, to be freed; NULL if it could. */
+/* Why there is no list, to be freed; or NULL. */
 char *changes_problem_text(const struct changed_code *c);
 /* The next value of `j`: docs/schemas/diff.changes.schema.json. */
 void changes_json(const struct changed_code *c, struct json_writer *j);
