@@ -59,6 +59,8 @@ static int match, line, forks;
 static void fail(int at)
 {
     line = at;
+    if (getenv("CRASH"))
+        *(volatile int *)0 = 0;
     if (!forks)
         longjmp(back, 1);
     fprintf(stderr, "test.c:%d: error: the index is wrong\n", line);
@@ -141,6 +143,9 @@ expect 1 "$drd" diff pass.drd fail.drd
 says "9 functions changed between $(short "$good") and $(short "$bad"). In the failed test, changed lines of 3 ran\."
 has "^  acknowledged  the src/raft log.c:24  test#1  deleted in $(short "$faulty")$"
 has '^DRD left out the changed submodule deps/queue\.$'
+
+CRASH=1 expect 139 "$drd" record -o crash.drd -- ./test
+lists 'acknowledged first_index f1' "$good" crash.drd
 
 # Without a test, the whole run counts.
 expect 1 "$drd" record -o all.drd -- ./test all

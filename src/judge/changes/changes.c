@@ -108,6 +108,15 @@ static void functions_rank(struct changed_code *c, size_t blamed)
     }
 }
 
+static bool has_native_change(const struct repository *r)
+{
+    for (const struct tracked_file *f = r->file; f < r->file + r->files; f++) {
+        if (f->old_path && source_is_native(f->path))
+            return true;
+    }
+    return false;
+}
+
 void changed_code_read(struct changed_code *c, const struct changes_request *request)
 {
     struct store *s = request->run->store;
@@ -131,9 +140,11 @@ void changed_code_read(struct changed_code *c, const struct changes_request *req
     if (changes_have_one_commit(c))
         return;
 
-    c->span = failed_span_find(request->conclusion, request->run);
-    executions_find(&c->executions, &files, request->run, &c->span);
-    functions_rank(c, request->blamed);
+    if (has_native_change(&c->repository)) {
+        c->span = failed_span_find(request->conclusion, request->run);
+        executions_find(&c->executions, &files, request->run, &c->span);
+        functions_rank(c, request->blamed);
+    }
     omissions_list(c);
 }
 

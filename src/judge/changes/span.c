@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "program/test_names.h"
 #include "source/files.h"
 #include "source/syntax.h"
 #include "trace/record.h"
@@ -82,15 +83,18 @@ struct set_jump {
 
 struct search {
     struct failed_span *span;
+    const struct failure_item *item; /* the span's, or an empty one */
     const struct conclusion_run *run;
     bool has_call; /* The span's event follows a call of Go or Rust that failed the test. */
+    bool has_crashed;
     struct tests *tests;
     struct sites failing_call, set_jump, long_jump;
     struct unwinder *unwinder;
 
     struct begun_test *begun;
     size_t beguns;
-    struct map jumps; /* a set_jump, by the address of its buffer */
+    struct map jumps;              /* a set_jump, by the address of its buffer */
+    struct tracer_visit test_jump; /* the latest call of setjmp by the tests' code, if the process crashes */
     struct test_scope failed;
 };
 
@@ -104,7 +108,7 @@ static bool search_begin(void *context, struct session *s, struct program *p, co
                          struct drd_error *e)
 {
     struct search *search = context;
-    const struct failure_item *item = search->span->item;
+    const struct failure_item *item = search->item;
     (void)e;
     search->tests = tests_create(s, p, search->run->store, process);
     if (search->has_call && p->go && item->kind == FAILURE_PANIC) {
@@ -158,7 +162,7 @@ static bool failure_names_place(const struct failure_item *item, const struct re
  * after the tear-down, or after all tests. */
 static bool jump_fails_test(struct search *search, const struct hit *h, const struct set_jump *target)
 {
-    const struct failure_item *item = search->span->item;
+    const struct failure_item *item = search->item;
     struct stack_trace left = trace_read(search, h);
     if (left.depth <= target->depth)
         return false;
@@ -172,6 +176,16 @@ static bool jump_fails_test(struct search *search, const struct hit *h, const st
     return false;
 }
 
+/* The product may call setjmp too, as an interpreter does. */
+static bool is_called_by_tests(struct search *search, struct stack_trace trace)
+{
+    const struct stack_frame *frame;
+    if (trace.depth < 2)
+        return false;
+    const struct stack_trace caller = {.pc = {trace.pc[1]}, .depth = 1};
+    return unwinder_name(search->unwinder, &caller, &frame) && name_is_of_tests(frame->frame.file, "");
+}
+
 static enum session_next jump_see(struct search *search, const void *cookie, const struct hit *h)
 {
     const uint64_t buffer = h->machine.stop->registers.value[RDI];
@@ -179,7 +193,10 @@ static enum session_next jump_see(struct search *search, const void *cookie, con
     if (cookie == &search->set_jump) {
         if (!target)
             map_put(&search->jumps, buffer, target = xmalloc(sizeof *target));
-        *target = (struct set_jump){h->visit, trace_read(search, h).depth};
+        const struct stack_trace trace = trace_read(search, h);
+        *target = (struct set_jump){h->visit, trace.depth};
+        if (search->has_crashed && is_called_by_tests(search, trace))
+            search->test_jump = h->visit;
         return SESSION_GO_ON;
     }
     if (!target || !target->depth || !jump_fails_test(search, h, target))
@@ -209,13 +226,13 @@ static enum session_next search_hit(void *context, void *cookie, struct hit *h, 
 
     search->span->last = h->visit;
     search->failed = *tests_scope(search->tests, h);
-    return h->program->go && search->span->item->kind == FAILURE_PANIC ? SESSION_GO_ON : SESSION_LEAVE;
+    return h->program->go && search->item->kind == FAILURE_PANIC ? SESSION_GO_ON : SESSION_LEAVE;
 }
 
 /* The test with the printed name; or else the test that made the failing call; or else the latest. */
 static struct test_scope scope_choose(const struct search *search)
 {
-    const char *name = search->span->item->test;
+    const char *name = search->item->test;
     for (size_t i = search->beguns; i-- > 0 && !text_is(search->failed.name, name);) {
         if (text_is(search->begun[i].scope.name, name))
             return search->begun[i].scope;
@@ -224,11 +241,12 @@ static struct test_scope scope_choose(const struct search *search)
     return is_latest ? search->begun[search->beguns - 1].scope : search->failed;
 }
 
-static void span_narrow(struct failed_span *span, const struct conclusion_run *run, bool has_call)
+static void span_narrow(struct failed_span *span, const struct conclusion_run *run, bool has_call, bool has_crashed)
 {
     const struct store_process *p = store_process_find(run->process, run->processes, span->end.process);
-    assert(p && span->item);
-    struct search search = {span, run, .has_call = has_call};
+    static const struct failure_item silence;
+    assert(p);
+    struct search search = {span, span->item ?: &silence, run, .has_call = has_call, .has_crashed = has_crashed};
     const struct session_client client = {&search,
                                           search_begin,
                                           search_hit,
@@ -243,6 +261,8 @@ static void span_narrow(struct failed_span *span, const struct conclusion_run *r
         span->scope = scope_choose(&search);
     free(wanted);
 
+    if (!span->is_one_test && !span->scope.run && !span->first.number)
+        span->first = search.test_jump;
     uint64_t first = span->first.event;
     for (size_t i = search.beguns; i-- > 0;) {
         if (search.begun[i].scope.run == span->scope.run)
@@ -264,8 +284,9 @@ struct failed_span failed_span_find(const struct conclusion *c, const struct con
     const struct moment m = c->moment.awaits_replay ? moment_find(run->store, run->process, run->processes) : c->moment;
     end_read(&span, c, run, &m);
     begin_read(&span, run);
-    const bool may_have_harness = span.item && (!*span.item->file || source_is_native(span.item->file));
+    const bool has_crashed = span.end.process == span.crashed || span.end.process == c->failure.crash.process;
+    const bool may_have_harness = span.item ? !*span.item->file || source_is_native(span.item->file) : has_crashed;
     if (span.end.process && may_have_harness)
-        span_narrow(&span, run, m.source == MOMENT_CALL);
+        span_narrow(&span, run, m.source == MOMENT_CALL, has_crashed);
     return span;
 }

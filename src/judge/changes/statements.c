@@ -196,9 +196,12 @@ static void hunk_visit(const struct source *s, struct hunk *h)
     if (!now->first || now->first >= s->lines)
         return;
     bool has_code = false;
-    for (unsigned line = now->first; line < now->first + now->count && line < s->lines; line++)
+    bool adds_only_brackets = !h->side[COMMIT_GOOD].count; /* They close what another hunk has opened. */
+    for (unsigned line = now->first; line < now->first + now->count && line < s->lines; line++) {
         has_code |= line_visit(s, line);
-    h->has_code |= has_code || gap_visit(s, h);
+        adds_only_brackets &= is_only_brackets(s->line[line].text);
+    }
+    h->has_code |= has_code || adds_only_brackets || gap_visit(s, h);
 }
 
 void changed_statements_visit(const struct file_table *t,

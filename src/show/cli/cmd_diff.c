@@ -464,6 +464,8 @@ static int diff_commit(struct cmd_context *c, const char *commit, const char *ru
         changes_json(&changes, j);
     else if (is_read)
         changes_print(&changes, options.verbose, stdout);
+    else if (side.view.store && strlen(commit) == REFS_ID)
+        error_wrap(&c->error, "no run has the id %s, so DRD took it for a commit", commit);
     changed_code_fini(&changes);
     side_close(&side);
     return is_read ? DRD_EXIT_DIFFERS : cmd_failed(c);
