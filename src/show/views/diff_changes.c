@@ -107,7 +107,10 @@ static void list_print(const struct changed_code *c, bool is_verbose, FILE *out)
     commit_short(c->commit[COMMIT_GOOD], good);
     commit_short(c->commit[COMMIT_BAD], bad);
     if (!changed) {
-        sentence_print(out, "DRD found no function in C, C++, Go or Rust that changed between %s and %s.", good, bad);
+        sentence_print(out,
+                       "In the programs that ran, DRD found no function of C, C++, Go or Rust that changed between %s "
+                       "and %s.",
+                       good, bad);
         return;
     }
 
