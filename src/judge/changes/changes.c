@@ -155,6 +155,7 @@ void changed_code_fini(struct changed_code *c)
     free(c->edited[COMMIT_BAD].path);
     free(c->untraced.path);
     free(c->submodules.path);
+    failed_span_fini(&c->span);
     executions_fini(&c->executions);
     repository_fini(&c->repository);
 }

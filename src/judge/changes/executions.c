@@ -160,7 +160,7 @@ static bool pass_begin(void *context, struct session *s, struct program *p, cons
         visit_watch(s, &pass->last, &span->last);
     }
     if (pass->is_of_test && span->scope.run) {
-        pass->tests = tests_create(s, p, pass->files->store, process);
+        pass->tests = tests_create(s, p, pass->files->store, NULL, process);
     } else if (!pass->is_of_test || !span->first.number) {
         session_from(s, pass->from);
         lines_arm(pass, s, true);
@@ -268,7 +268,8 @@ void executions_find(struct executions *out, const struct run_files *files, cons
         const struct store_process *p = &run->process[i];
         const struct process_ranks *ranks = &order.process[i];
         const uint64_t from = COUNT_BEFORE(at, ranks->events, ranks->rank[at] < order.begin);
-        if (!p->number || from == ranks->events || !may_run_changes(out, files, run, p))
+        const bool is_in_span = p->number && from < ranks->events && !failed_span_excludes(span, p->number);
+        if (!is_in_span || !may_run_changes(out, files, run, p))
             continue;
 
         struct drd_error e = {0};

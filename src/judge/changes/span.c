@@ -6,50 +6,44 @@
 #include "program/test_names.h"
 #include "source/files.h"
 #include "source/syntax.h"
-#include "trace/record.h"
 #include "tracer/tracer_stack.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/test_checks.h"
 
 /* ---- without a replay ---- */
 
-/* pytest names its current test in the environment, which the test's servers inherit. */
-static bool is_started_by_pytest(struct store *s, const struct store_process *p, const char *test)
-{
-    struct trace_event event;
-    struct manifest m = {0};
-    struct stream *stream = p->forked ? NULL : stream_open(s, p->number, NULL);
-    char *variable = xasprintf("PYTEST_CURRENT_TEST=%s (", test);
-    bool is_found = false;
-    if (stream && stream_next(stream, &event, NULL) > 0 && event.code == TRACE_START &&
-        manifest_parse(&m, event.raw.data, event.raw.length, NULL)) {
-        for (char **entry = m.env; *entry && !is_found; entry++)
-            is_found = text_starts(*entry, variable);
-    }
-    free(variable);
-    manifest_fini(&m);
-    stream_close(stream);
-    return is_found;
-}
-
-/* When the failed test began, as far as the run's processes show that. */
-static void begin_read(struct failed_span *span, const struct conclusion_run *run)
+/* When the failed test began, as far as the runner's output and the processes show that. */
+static void begin_read(struct failed_span *span, const struct conclusion *c, const struct conclusion_run *run)
 {
     const struct store_process *own = store_process_find(run->process, run->processes, span->end.process);
-    const char *test = span->item ? span->item->test : "";
-    if (!own || !store_process_is_helper(own))
-        return;
-
-    span->is_one_test = own->forked; /* as munit and Check run their tests */
-    if (own->forked || *test)
-        span->begin = (struct span_event){own->number, 0};
-    for (const struct store_process *p = own + 1; strstr(test, ".py::") && p < run->process + run->processes; p++) {
-        if (is_started_by_pytest(run->store, p, test)) {
-            span->begin = (struct span_event){p->number, 0};
-            span->is_one_test = true;
-            return;
-        }
+    span->tests = test_checks_read(&c->verdict, run->store); /* Only a conclusion with an account has them. */
+    span->test = test_checks_find(span->tests, span->item);
+    if (span->tests && own && !span->test) {
+        const struct suite_test *around = suite_test_at(&span->tests->suite, own->number, span->end.event);
+        span->test = around && suite_test_is_red(around) ? around : NULL;
     }
+
+    if (span->test) {
+        span->begin = (struct span_event){span->test->runner, span->test->begin.event};
+        span->is_one_test = true;
+    } else if (own && store_process_is_helper(own) && (own->forked || (span->item && *span->item->test))) {
+        span->begin = (struct span_event){own->number, 0};
+        span->is_one_test = own->forked; /* as Check runs its tests */
+    }
+}
+
+bool failed_span_excludes(const struct failed_span *span, uint32_t process)
+{
+    const struct suite_test *t = span->test ? suite_test_at(&span->tests->suite, process, 0) : NULL;
+    const bool is_related = !t || suite_test_is_inside(t, span->test) || suite_test_is_inside(span->test, t);
+    return !is_related && !suite_test_precedes(t, span->test);
+}
+
+/* A runner such as ctest knows only whole programs, which may have tests of their own. */
+static bool knows_inner_test(const struct failed_span *span)
+{
+    return span->test ? suite_is_in_program(&span->tests->suite, span->end.process, span->test) : span->is_one_test;
 }
 
 /* What follows a node's crash is no more its cause than a tear-down is. */
@@ -110,7 +104,7 @@ static bool search_begin(void *context, struct session *s, struct program *p, co
     struct search *search = context;
     const struct failure_item *item = search->item;
     (void)e;
-    search->tests = tests_create(s, p, search->run->store, process);
+    search->tests = tests_create(s, p, search->run->store, NULL, process);
     if (search->has_call && p->go && item->kind == FAILURE_PANIC) {
         resolve_place(p, "gopanic(...)", "runtime", NULL, &search->failing_call);
     } else if (search->has_call && p->go) {
@@ -203,7 +197,7 @@ static enum session_next jump_see(struct search *search, const void *cookie, con
         return SESSION_GO_ON;
 
     search->span->last = h->visit;
-    if (!search->span->is_one_test)
+    if (!knows_inner_test(search->span))
         search->span->first = target->visit;
     return SESSION_LEAVE;
 }
@@ -261,7 +255,7 @@ static void span_narrow(struct failed_span *span, const struct conclusion_run *r
         span->scope = scope_choose(&search);
     free(wanted);
 
-    if (!span->is_one_test && !span->scope.run && !span->first.number)
+    if (!knows_inner_test(span) && !span->scope.run && !span->first.number)
         span->first = search.test_jump;
     uint64_t first = span->first.event;
     for (size_t i = search.beguns; i-- > 0;) {
@@ -283,10 +277,15 @@ struct failed_span failed_span_find(const struct conclusion *c, const struct con
     struct failed_span span;
     const struct moment m = c->moment.awaits_replay ? moment_find(run->store, run->process, run->processes) : c->moment;
     end_read(&span, c, run, &m);
-    begin_read(&span, run);
+    begin_read(&span, c, run);
     const bool has_crashed = span.end.process == span.crashed || span.end.process == c->failure.crash.process;
     const bool may_have_harness = span.item ? !*span.item->file || source_is_native(span.item->file) : has_crashed;
     if (span.end.process && may_have_harness)
         span_narrow(&span, run, m.source == MOMENT_CALL, has_crashed);
     return span;
+}
+
+void failed_span_fini(struct failed_span *span)
+{
+    test_checks_free(span->tests);
 }

@@ -19,6 +19,9 @@ struct failed_span {
     bool is_one_test;                /* Otherwise earlier tests may lie in the span. */
     bool has_late_end;               /* The test's tear-down may lie in it. */
 
+    struct test_checks *tests;     /* NULL: the run shows none */
+    const struct suite_test *test; /* NULL: its runner's output does not show it */
+
     /* A whole test may run between two events, so these narrow the span in the process of `end`. */
     struct test_scope scope;         /* if its harness is known; else `run` is 0 */
     struct tracer_visit first, last; /* the calls that begin and fail the test; `number` 0: there is none */
@@ -26,5 +29,9 @@ struct failed_span {
 
 /* It may replay the test's process. */
 struct failed_span failed_span_find(const struct conclusion *c, const struct conclusion_run *run);
+void failed_span_fini(struct failed_span *span); /* accepts all zeros */
+
+/* Whether the process belongs to another test that ran in parallel. An earlier test's servers may serve this one. */
+bool failed_span_excludes(const struct failed_span *span, uint32_t process);
 
 #endif

@@ -96,7 +96,9 @@ static void rows_print(const struct changed_code *c, size_t rows, bool is_verbos
 
 static const char *test_name(const struct changed_code *c)
 {
-    return c->span.is_one_test && c->span.item && *c->span.item->test ? c->span.item->test : NULL;
+    if (c->span.is_one_test && c->span.item && *c->span.item->test)
+        return c->span.item->test;
+    return c->span.test ? c->span.test->name : NULL;
 }
 
 static void list_print(const struct changed_code *c, bool is_verbose, FILE *out)
