@@ -1,5 +1,6 @@
 #!/bin/sh
 # The list of changed code in a suite: cmocka's set-up counts, and a test that ctest runs in parallel does not.
+# If the tests pass, a violation of Raft ends the list.
 # needs: git
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/diff_changes.inc"
@@ -48,4 +49,23 @@ mkfifo begun ended
 cc -g -o test test.c -lcmocka
 expect 8 "$drd" record -o fail.drd -- ctest -j2
 lists 'append start' "$good" fail.drd
+
+cat >nodes.c <<'END'
+#include <stdio.h>
+static const char *command(int id) { return "a"; }
+static int later(void) { return 10; }
+int main(void)
+{
+    setbuf(stdout, NULL);
+    for (int id = 1; id <= 2; id++)
+        printf("DRD state id=%d term=1 role=follower commit=1 members=1,2 log=1:%s\n", id, command(id));
+    return !later();
+}
+END
+good=$(commit nodes.c)
+sed -i 's/"a"/id == 1 ? "a" : "b"/; s/10; }/11; }/' nodes.c
+commit nodes.c >/dev/null
+cc -g -o nodes nodes.c
+"$drd" record -o violated.drd -- ./nodes >out 2>&1 || true
+lists command "$good" violated.drd
 leave

@@ -97,7 +97,7 @@ static const struct arrow {
      "states "
      "source guess probe waits tracer incident failure protocol simulate replay runner program store trace"},
     {"diff", "steps simulate replay raft protocol flow store trace"},
-    {"changes", "verdict source syntax values probe tracer suite program store trace"},
+    {"changes", "verdict raft source syntax values probe tracer suite program store trace"},
     {"doc", "source"},
     {"sections", "raft steps doc proof clues account hang cause verdict log program"},
     {"screen",

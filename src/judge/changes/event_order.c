@@ -20,7 +20,7 @@ struct event_order event_order_read(const struct conclusion_run *run, const stru
         if (!has_begun)
             o.begin = rank;
         has_begun |= has_reached(&event, span->begin);
-        if (has_reached(&event, span->end) || (span->deadline && event.time > span->deadline))
+        if (has_reached(&event, span->end))
             break;
 
         const struct store_process *p = store_process_find(run->process, run->processes, event.process);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "program/test_names.h"
+#include "raft/properties.h"
 #include "source/files.h"
 #include "source/syntax.h"
 #include "tracer/tracer_stack.h"
@@ -13,6 +14,22 @@
 
 /* ---- without a replay ---- */
 
+static bool is_only_violation(const struct conclusion *c)
+{
+    return c->verdict.finding && !conclusion_is_red(c);
+}
+
+/* The event that completed the violation. */
+static struct span_event violation_end(const struct raft_finding *f)
+{
+    const struct raft_witness *last = NULL;
+    for (const struct raft_side *s = f->side; s < f->side + f->sides; s++) {
+        if (s->witnesses && (!last || s->witness->order > last->order))
+            last = s->witness;
+    }
+    return last ? (struct span_event){last->process, last->sequence} : (struct span_event){0};
+}
+
 /* When the failed test began, as far as the runner's output and the processes show that. */
 static void begin_read(struct failed_span *span, const struct conclusion *c, const struct conclusion_run *run)
 {
@@ -21,7 +38,7 @@ static void begin_read(struct failed_span *span, const struct conclusion *c, con
     span->test = test_checks_find(span->tests, span->item);
     if (span->tests && own && !span->test) {
         const struct suite_test *around = suite_test_at(&span->tests->suite, own->number, span->end.event);
-        span->test = around && suite_test_is_red(around) ? around : NULL;
+        span->test = around && (suite_test_is_red(around) || is_only_violation(c)) ? around : NULL;
     }
 
     if (span->test) {
@@ -47,8 +64,7 @@ static bool knows_inner_test(const struct failed_span *span)
 }
 
 /* What follows a node's crash is no more its cause than a tear-down is. */
-static void end_read(struct failed_span *span, const struct conclusion *c, const struct conclusion_run *run,
-                     const struct moment *m)
+static void end_read(struct failed_span *span, const struct conclusion *c, const struct moment *m)
 {
     *span = (struct failed_span){.item = c->failure.items ? c->failure.item : NULL};
     span->crashed = c->crashed ? c->crashed->number : 0;
@@ -58,8 +74,9 @@ static void end_read(struct failed_span *span, const struct conclusion *c, const
     } else if (c->crashed || c->failure.crash.process) {
         span->crashed = span->crashed ?: c->failure.crash.process;
         span->end = (struct span_event){span->crashed, TRACER_NO_EVENT};
-    } else if (!conclusion_is_red(c) && c->verdict.violated) {
-        span->deadline = store_processes_begin(run->process, run->processes) + c->verdict.violated;
+    } else if (is_only_violation(c)) {
+        span->item = NULL;
+        span->end = violation_end(c->verdict.finding);
     }
 }
 
@@ -276,7 +293,7 @@ struct failed_span failed_span_find(const struct conclusion *c, const struct con
 {
     struct failed_span span;
     const struct moment m = c->moment.awaits_replay ? moment_find(run->store, run->process, run->processes) : c->moment;
-    end_read(&span, c, run, &m);
+    end_read(&span, c, &m);
     begin_read(&span, c, run);
     const bool has_crashed = span.end.process == span.crashed || span.end.process == c->failure.crash.process;
     const bool may_have_harness = span.item ? !*span.item->file || source_is_native(span.item->file) : has_crashed;

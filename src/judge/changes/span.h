@@ -15,7 +15,6 @@ struct failed_span {
     struct span_event begin;         /* the first event in the span */
     struct span_event end;           /* the first event after the failure, in the process in which the test failed */
     uint32_t crashed;                /* The span ends at the latest when this process does; 0: none. */
-    uint64_t deadline;               /* and at this time of a violation, in ns; 0: none */
     bool is_one_test;                /* Otherwise earlier tests may lie in the span. */
     bool has_late_end;               /* The test's tear-down may lie in it. */
 
