@@ -118,13 +118,13 @@ static void list_print(const struct changed_code *c, bool is_verbose, FILE *out)
 
     const char *when = c->span.is_one_test ? "In the failed test" : "Before the failure";
     const char *seen = c->executions.unreplayed ? "at least " : "";
-    if (c->rans || c->executions.unreplayed)
+    if (c->rans)
         sentence_print(out, "%zu function%s changed between %s and %s. %s, changed lines of %s%zu ran.%s", changed,
                        plural(changed), good, bad, when, seen, c->rans,
                        c->rans > 1 ? " Those that first ran last:" : "");
     else
-        sentence_print(out, "%zu function%s changed between %s and %s. %s, no changed line ran.", changed,
-                       plural(changed), good, bad, when);
+        sentence_print(out, "%zu function%s changed between %s and %s. %s, %s.", changed, plural(changed), good, bad,
+                       when, *seen ? "DRD saw no changed line run" : "no changed line ran");
 
     const size_t rows = is_verbose ? c->rans : MIN(c->rans, CHANGES_SHOWN);
     rows_print(c, rows, is_verbose, out);
