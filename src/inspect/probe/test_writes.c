@@ -224,6 +224,12 @@ static bool node_sample(struct action *a)
     return a->nodes->facts > facts;
 }
 
+static bool is_site(void *wanted, const struct site *site, const void *cookie)
+{
+    (void)cookie;
+    return site == wanted;
+}
+
 static void write_begin(struct action *a, struct stop *stop)
 {
     struct test_writes *w = a->nodes->now->test_writes;
@@ -232,7 +238,7 @@ static void write_begin(struct action *a, struct stop *stop)
     a->life = has_operand ? life_at(a->nodes, a->hit, &operand.address) : NULL;
     if (!a->life) {
         if (++stop->misses == MISSES_MOST)
-            session_remove(a->hit->session, &stop->site);
+            session_remove(a->hit->session, is_site, &stop->site);
         return;
     }
 
@@ -292,6 +298,6 @@ void test_writes_hit(struct nodes *n, struct hit *h)
         write_begin(&a, stop);
     if (stop->kind == STOP_ENTRY) {
         function_watch(w, h, stop->function);
-        session_remove(h->session, &stop->site);
+        session_remove(h->session, is_site, &stop->site);
     }
 }
