@@ -43,6 +43,8 @@ void clues_add_crash(const struct clue_search *s, const struct conclusion_run *r
             continue;
         if (c->crashed && c->crashed->end < p->end) /* The earliest death is the failure. */
             continue;
+        if (!c->crashed && failure_crash_is_of_other_test(&c->failure, p))
+            continue;
         if (c->has_late_crash && moment_precedes(&c->moment, run->store, p->number, p->events - 1))
             continue;
 

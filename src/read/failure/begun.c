@@ -20,6 +20,15 @@ void begun_see(struct said *w, struct voice *v, unsigned action, const struct ma
     v->begun_at = w->order;
 }
 
+/* munit ends the line with a test's name only after the test, so the test's own words were read before it. */
+static void orphans_name(struct said *w, const char *test)
+{
+    for (struct said_failure *f = w->found; f < w->found + w->founds; f++) {
+        if (f->weight && f->item.process == w->from.process && !*f->item.test)
+            found_text(f->item.test, sizeof f->item.test, test, strlen(test));
+    }
+}
+
 void begun_find(struct said *w, struct said_failure *last)
 {
     const struct voice *v = NULL;
@@ -37,4 +46,6 @@ void begun_find(struct said *w, struct said_failure *last)
     found_keep(w, &f);
     if (last && last->order > v->begun_at)
         memcpy(last->item.test, v->begun, sizeof last->item.test);
+    if (v->munit.is_open)
+        orphans_name(w, v->begun);
 }

@@ -125,12 +125,20 @@ static void fill(struct failure_item *to, const struct failure_item *from)
     to->line = from->line;
 }
 
+/* automake's summary calls the test "vote.sh" only "vote". */
+static bool lacks_extension(const struct failure_item *part, const struct failure_item *whole)
+{
+    const bool are_bare = part->kind == FAILURE_RUNNER && whole->kind == FAILURE_RUNNER && !*part->message;
+    const char *dot = strrchr(whole->test, '.');
+    return are_bare && dot && text_starts(whole->test, part->test) && dot == whole->test + strlen(part->test);
+}
+
 /* The same failure told twice: by a test and by who read its output, in full and in a summary, by several lines of one
  * test. */
 static bool is_same(const struct failure_item *a, const struct failure_item *b)
 {
     if (a->test[0] && b->test[0])
-        return choose_same_test(a->test, b->test) || is_parent(b->test, a->test);
+        return choose_same_test(a->test, b->test) || is_parent(b->test, a->test) || lacks_extension(b, a);
     return same_words(a->message, b->message) || same_words(b->message, a->message);
 }
 
@@ -170,9 +178,41 @@ static bool is_around(const struct said_failure *found, size_t count, const stru
     return false;
 }
 
+static uint32_t parent_of(const struct endings *n, uint32_t number)
+{
+    const struct store_process *p = store_process_find(n->process, n->count, number);
+    return p && p->parent < number ? p->parent : 0;
+}
+
+/* Whether the last words of a process may be the message of a test that has none. */
+static bool may_be_words_of(const struct said_failure *test, const struct failure_item *words, const struct endings *n)
+{
+    uint32_t above = parent_of(n, words->process);
+    while (above && above != test->item.process)
+        above = parent_of(n, above);
+    return !test->is_of_munit && (!test->is_of_driver || above);
+}
+
+/* munit copies what a failed test wrote in its child. Only the copy has the test's name, and only the original has the
+ * moment and the stack. Several tests may fail with the same words, so they are paired in their order. */
+static void originals_name(struct said_failure *found, size_t count, const struct endings *n)
+{
+    for (struct said_failure *copy = found; copy < found + count; copy++) {
+        for (struct said_failure *f = found; copy->is_of_munit && copy->weight && f < found + count; f++) {
+            const bool is_alike = f->item.line == copy->item.line && text_is(f->item.message, copy->item.message);
+            if (!is_alike || *f->item.test || !f->weight || parent_of(n, f->item.process) != copy->item.process)
+                continue;
+            text_copy(copy->item.test, f->item.test, sizeof f->item.test);
+            f->weight = copy->weight;
+            copy->weight = 0;
+        }
+    }
+}
+
 int choose_items(struct failure *f, struct said_failure *found, size_t count, const struct endings *n)
 {
     int weight[FAILURE_ITEMS];
+    originals_name(found, count, n);
     for (size_t i = 0; i < count; i++) {
         if (is_around(found, count, &found[i]))
             found[i].weight = WEIGHT_AROUND;
@@ -195,7 +235,7 @@ int choose_items(struct failure *f, struct said_failure *found, size_t count, co
             bool has_stack = !f->item[0].test[0] && found[i].has_frames && item->process == f->item[0].process &&
                              (f->item[0].kind != FAILURE_LOG || found[i].order > found[0].order);
             bool has_words = f->item[0].message[0] || found[0].is_begun; /* what was said before it is not about it */
-            if (!has_words || has_stack)
+            if ((!has_words && may_be_words_of(&found[0], item, n)) || has_stack)
                 fill(&f->item[0], item);
         } else if (f->items < FAILURE_ITEMS) {
             weight[f->items] = found[i].weight;

@@ -261,6 +261,19 @@ void details_choose(struct failure *f, struct said *w, const struct endings *n)
     w->leak = NULL;
 }
 
+/* A runner reports a crashed test without a place. It has run the test itself, or in a child. */
+bool failure_crash_is_of_other_test(const struct failure *f, const struct store_process *crashed)
+{
+    if (!f->items || !*f->item[0].test || !f->item[0].line || f->item[0].kind != FAILURE_ASSERTION)
+        return false;
+    for (const struct failure_item *other = f->item + 1; other < f->item + f->items; other++) {
+        const bool is_of_runner = other->process == crashed->number || other->process == crashed->parent;
+        if (is_of_runner && *other->test && !other->line)
+            return true;
+    }
+    return false;
+}
+
 const struct failure_race *failure_race(const struct failure *f, const struct failure_item *item)
 {
     const struct failure_race *race = item && item->race && f->race ? &f->race[item->race - 1] : NULL;

@@ -218,6 +218,8 @@ void failure_read_text(struct failure *f, const char *text);
 void failure_fini(struct failure *f);
 /* The item of the test that a further error or a mistaken line belongs to. */
 const struct failure_item *failure_first_of_test(const struct failure *f, const struct failure_item *other);
+/* Whether the first item is a failed check, and the crash of this process ended another test. */
+bool failure_crash_is_of_other_test(const struct failure *f, const struct store_process *crashed);
 /* NULL unless the item is a data race, and both accesses are known. Accepts NULL. */
 const struct failure_race *failure_race(const struct failure *f, const struct failure_item *item);
 /* The Rust panics of the item's test, one after another. NULL for `after` gives the first. */

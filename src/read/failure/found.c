@@ -158,6 +158,7 @@ struct said_failure *found_begin(struct said *w, struct voice *v, enum failure_k
         return NULL;
     *f = (struct said_failure){.weight = weight, .time = w->from.time, .order = ++w->order, .from = &w->from};
     f->ends_thread = ends_thread;
+    f->is_of_munit = v->munit.is_open;
     if (ends_thread)
         memcpy(f->thread, v->thread, sizeof f->thread);
     f->item.kind = kind;
@@ -373,7 +374,7 @@ void found_passed(struct said *w, const char *test, size_t length)
     }
 }
 
-void found_failed(struct said *w, struct voice *v, const struct match *m, bool is_end)
+void found_failed(struct said *w, struct voice *v, const struct match *m, unsigned action)
 {
     struct said_failure *first = NULL;
     const char *test = m->test.at;
@@ -389,7 +390,7 @@ void found_failed(struct said *w, struct voice *v, const struct match *m, bool i
             return;
         }
         bool is_orphan = !f->item.test[0] && f->weight >= 70 && f->item.kind != FAILURE_RUNNER;
-        if (is_orphan && is_end)
+        if (is_orphan && action & DO_LEAVE)
             found_text(f->item.test, sizeof f->item.test, test, length);
         if (is_orphan && (!first || f->order < first->order))
             first = f;
@@ -405,6 +406,7 @@ void found_failed(struct said *w, struct voice *v, const struct match *m, bool i
         found_text(f->item.test, sizeof f->item.test, test, length);
         f->item.line = 0;
         f->item.file[0] = '\0';
+        f->is_of_driver = action & DO_DRIVER;
     }
     found_text(v->failed, sizeof v->failed, test, length);
 }

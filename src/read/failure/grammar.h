@@ -106,7 +106,8 @@ enum grammar_action {
     DO_GO_ERROR = 1 << 23, /* the last line of a Go test began an error, whatever its source says */
     DO_WHAT = 1 << 24,     /* the text is what() of the C++ exception whose type was printed */
     DO_ERLANG = 1 << 25,   /* the message is an Erlang term, which may hold a stack */
-    DO_NEW = 1 << 26,      /* release 0.2.0 did not have this row, so its fingerprints are made without it */
+    DO_NEW = 1 << 26,      /* earlier releases did not have this row, so their fingerprints are made without it */
+    DO_DRIVER = 1 << 27,   /* the test was a child of this process */
 };
 
 #define WEIGHT_GO_LINE 85

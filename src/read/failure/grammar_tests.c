@@ -327,6 +327,8 @@ const struct grammar_row grammar_tests[] = {
     {IN_ANY, "The following tests FAILED:", DO_NOTHING, IN_ANY, 0, 0},
     {IN_ANY, "Use \"--rerun-failed%A", DO_NOTHING, IN_ANY, 0, 0},
     {IN_ANY, "~%N%% tests passed, %A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "FAIL %U (exit status: %N)", DO_NEW | DO_FAIL | DO_DRIVER, IN_ANY, 0, 0},
+    {IN_ANY, "ERROR %U (exit status: %N)", DO_NEW | DO_FAIL | DO_DRIVER, IN_ANY, 0, 0},
     {IN_ANY, ">>> %W=%A", DO_NOTHING, IN_ANY, 0, 0},          /* Meson: the command of a test */
     {IN_ANY, "Ok: %N~", DO_NOTHING | DO_LEAVE, IN_ANY, 0, 0}, /* its sums */
     {IN_ANY, "Expected Fail: %N~", DO_NOTHING, IN_ANY, 0, 0},

@@ -87,6 +87,13 @@ bool choose_same_test(const char *a, const char *b);
 #define MARKS 9
 
 /* Whoever speaks: a process, or one of those whose output a tool prints behind their names. */
+struct munit_lines {
+    bool is_open;        /* A munit program has begun, and has not printed its totals. */
+    bool has_sure_label; /* `test` was padded to its column, and its result is still to come. */
+    char name[256];
+    char test[256]; /* with its parameters */
+};
+
 struct voice {
     char name[64]; /* "": the process itself */
     uint64_t used;
@@ -125,6 +132,8 @@ struct voice {
     uint64_t check_at;          /* ... and `lines` then */
 
     struct failure_place go_heading; /* of the last line that a Go test printed */
+
+    struct munit_lines munit;
 
     bool ends_thread; /* The runtime has announced that the next exception ends a thread ... */
     char thread[64];  /* ... with this name, or "" */
@@ -215,6 +224,9 @@ struct voice *said_voice(struct said *w, const char *name);
 /* `whole`: the line with what a collector of logs put in front; `line` itself where there is nothing. */
 void said_line(struct said *w, struct voice *v, int output, const char *line, const char *whole);
 
+/* munit_lines.c: returns the line's enum grammar_action, or 0 if munit has not printed the line. */
+unsigned munit_line_read(struct munit_lines *u, int output, const char *line, struct match *m);
+
 /* told.c: a test that failed, as a report tells it. */
 void told_take(struct said *w, const struct report_case *c);
 
@@ -231,8 +243,8 @@ void found_go_on(struct voice *v, const struct match *m); /* a sentence that sta
 void found_running(struct said *w, struct voice *v, const struct match *m); /* a Go test, at a timeout */
 void found_frame(struct voice *v, const struct match *m);
 void found_passed(struct said *w, const char *test, size_t length);
-/* `is_end`: the test's name stands below all that it said. */
-void found_failed(struct said *w, struct voice *v, const struct match *m, bool is_end);
+/* With DO_LEAVE, the test's name is below all that it said. */
+void found_failed(struct said *w, struct voice *v, const struct match *m, unsigned action);
 void found_name(struct voice *v);                        /* its message is the name of its test */
 bool found_announced(struct voice *v, const char *line); /* what stands below a message that ends with ':' */
 void found_place(struct failure_item *item, const struct match *m);

@@ -114,7 +114,7 @@ static void act_on_test(struct said *w, struct voice *v, unsigned action, const 
         v->open = NULL;
     }
     if ((action & DO_FAIL) && m->test.at)
-        found_failed(w, v, m, (action & DO_LEAVE) != 0);
+        found_failed(w, v, m, action);
     if ((action & DO_RUN) && m->test.at) {
         found_text(v->test, sizeof v->test, m->test.at, m->test.length);
         v->has_ended = action & DO_FAIL;
@@ -582,6 +582,16 @@ static void read_plain(struct said *w, struct voice *v, int output, const char *
         read_text(w, v, output, mark ? mark : line, NULL);
 }
 
+/* A line without a result may also have what a test has printed, so the other readers get it too. */
+static bool read_munit(struct said *w, struct voice *v, int output, const char *line)
+{
+    struct match m;
+    const unsigned action = w->words.is_old ? 0 : munit_line_read(&v->munit, output, line, &m);
+    if (action)
+        act(w, v, &(struct grammar_row){.pattern = "", .action = action | DO_NEW}, &m);
+    return action && (action != DO_START || (!strchr(line, ' ') && !*v->test));
+}
+
 void said_line(struct said *w, struct voice *v, int output, const char *line, const char *whole)
 {
     const bool is_collector = line != whole;
@@ -603,7 +613,7 @@ void said_line(struct said *w, struct voice *v, int output, const char *line, co
     details_before(w, v, line);
     if (line != whole)
         read_collected(w, v, output, line, whole, is_collector);
-    else
+    else if (!read_munit(w, v, output, line))
         read_plain(w, v, output, line);
     details_after(w, v, line);
 }

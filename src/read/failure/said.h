@@ -26,6 +26,8 @@ struct said_failure {
     bool has_frames;
     bool has_whole_stack; /* Further frames are of another thread. */
     bool is_begun;        /* a test that was running when its process ended */
+    bool is_of_munit;     /* munit prints all that a failed test said, which is a copy if the test ran in a child. */
+    bool is_of_driver;    /* Its process has only started the test, and reports its exit status. */
     bool is_final;        /* its test failed, and a later pass of the same test does not undo that */
     bool is_go;           /* a line of a Go test: its reason, or one of its logs */
     int telling;          /* of these: how much it sounds like the reason */
