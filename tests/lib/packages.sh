@@ -46,6 +46,7 @@ if has_jdk; then PACKAGES_BUILD="$PACKAGES_BUILD libasm-java"; fi
 PACKAGES_BASE="python3 jq procps"
 
 # The groups that a test names in its line `# needs:`. No group may have the name of a build target.
+GROUP_automake="automake autoconf"
 GROUP_browser="chromium chromium-driver fonts-dejavu-core"
 GROUP_busybox="busybox-static" # a root without libraries, for the archive
 GROUP_cargo="cargo rustc"
@@ -64,6 +65,7 @@ GROUP_gdb="gdb"
 GROUP_git="git"
 GROUP_go="golang-go"
 GROUP_gotestsum="gotestsum"
+GROUP_gtest="g++ libgtest-dev"
 GROUP_hashicorp="golang-go golang-github-hashicorp-raft-dev golang-github-hashicorp-raft-boltdb-dev
     golang-github-mattn-go-sqlite3-dev"
 GROUP_java=$PACKAGES_JAVA

@@ -21,6 +21,7 @@ COMMON = {
 
 # The text by which a script shows that it uses a group of tests/lib/packages.sh, or a target that is not one program.
 SIGNS = {
+    "automake": r"\bautoreconf\b",
     "browser": r"chromedriver",
     "busybox": r"busybox",
     "cargo": r"command -v cargo|\bcargo (build|test|run)",
@@ -38,6 +39,7 @@ SIGNS = {
     "git": r"\bgit (-[cC] |init|clone|commit|apply|diff|ls-files)",
     "go": r"command -v go\b|\bgo (build|vet)\b|\bgo test -c",
     "gotestsum": r"command -v gotestsum",
+    "gtest": r"-lgtest\b",
     "hashicorp": r"/usr/share/gocode",
     "java": r"\bjavac\b",
     "jsonschema": r"jsonschema",

@@ -196,6 +196,17 @@ uint64_t object_function(const struct object *o, const char *name)
     return 0;
 }
 
+bool object_has_symbol(const struct object *o, const char *start)
+{
+    GElf_Sym s;
+    for (size_t i = 0; o->table && i < o->symbols && gelf_getsym(o->table, (int)i, &s); i++) {
+        const char *name = elf_strptr(o->named, o->names, s.st_name);
+        if (name && text_starts(name, start))
+            return true;
+    }
+    return false;
+}
+
 void object_name_at(const struct object *o, uint64_t offset, char *out, size_t size)
 {
     uint64_t inside;

@@ -24,6 +24,9 @@ bool object_covers(const struct object *o, uint64_t offset);
 /* Where it defines this function; 0 if it does not. */
 uint64_t object_function(const struct object *o, const char *name);
 
+/* Whether it defines or needs a symbol whose name starts so. */
+bool object_has_symbol(const struct object *o, const char *start);
+
 /* "on_tick", "on_tick+0x12", or "server+0x4711" where the file does not say what stands there. */
 void object_name_at(const struct object *o, uint64_t offset, char *out, size_t size);
 

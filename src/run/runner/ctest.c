@@ -1,5 +1,5 @@
 /* ctest. It builds nothing, and prints the command and the properties of each test. */
-#include "runner/internal.h"
+#include "runner/harness.h"
 
 #include <jansson.h>
 #include <stdlib.h>
@@ -88,24 +88,18 @@ static double seconds_of(const struct build *b, const json_t *test)
     return option ? strtod(option, NULL) : 0;
 }
 
-/* GoogleTest's own report has the suite and the name of "Suite.Name" apart. */
-static bool is_wanted(const struct build *b, const char *name)
-{
-    const char *dot = strrchr(name, '.');
-    char *suite = xstrndup(name, dot ? (size_t)(dot - name) : 0);
-    const bool is_of_suite = *suite && build_wants(b, suite, dot + 1);
-    free(suite);
-    return build_wants(b, "", name) || is_of_suite;
-}
-
 static bool test_add(struct build *b, const json_t *test, struct drd_error *e)
 {
     const char *name = text_or_empty(json_object_get(test, "name"));
     const json_t *command = json_object_get(test, "command");
     const bool is_fixture = property_of(test, "FIXTURES_SETUP") || property_of(test, "FIXTURES_CLEANUP");
-    if (!is_wanted(b, name))
+    const bool is_left_out = is_fixture || json_is_true(property_of(test, "DISABLED"));
+    const bool is_of_suite = build_wants_dotted(b, name);
+    const bool is_wanted = build_wants(b, "", name) || is_of_suite;
+    const bool is_plain = !is_left_out && json_array_size(command) && !needs_ctest(test);
+    if (!is_wanted && !is_plain) /* The request may want a test inside a plain program. */
         return true;
-    if (is_fixture || json_is_true(property_of(test, "DISABLED"))) {
+    if (is_left_out) {
         through_ctest_add(b, name);
         b->tests->test[b->tests->count - 1].skipped =
             xstrdup(is_fixture ? "it is a fixture, and runs only with the tests that require it"
@@ -128,6 +122,7 @@ static bool test_add(struct build *b, const json_t *test, struct drd_error *e)
     for (size_t i = 1; i + 1 < b->launcher.count; i++) /* env NAME=value ctest */
         words_add(&t->environment, b->launcher.word[i]);
     words_add_json(&t->environment, property_of(test, "ENVIRONMENT"));
+    harness_settle(b, is_wanted);
     return true;
 }
 

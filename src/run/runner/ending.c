@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "runner/internal.h"
+#include "runner/harness.h"
 #include "runner/output.h"
 #include "util/alloc.h"
 #include "util/secret.h"
@@ -105,6 +105,10 @@ void runner_ending_read(const struct runner_test *t, int status, char *output, s
     *out = (struct test_end){.ending = TEST_PASSED};
     if (is_skipped)
         skip_set(out, &r, "its output matches SKIP_REGULAR_EXPRESSION");
+    else if (status && status == t->skip_status)
+        ending_set(out, TEST_SKIPPED, "its exit status tells make to skip it");
+    else if (t->is_munit)
+        out->ending = munit_ending_read(t, status, output);
     else if (t->runner == &runner_pytest && lacks_test)
         ending_set(out, TEST_NOT_FOUND, "pytest did not find the test again; its id may change between runs");
     else if (status)
@@ -259,6 +263,18 @@ static void verbose_repeat(const struct runner_test *t, bool is_simulated, struc
     native_result_fini(&r);
     words_fini(&command);
     temporary_tree_remove(scratch);
+}
+
+bool runner_test_has_passed(const struct runner_test *t, const char *run)
+{
+    struct run_output output;
+    struct test_end end;
+    return run_ending_read(t, run, &output, &end) && end.ending == TEST_PASSED;
+}
+
+bool runner_starts_companion(const struct runner_test *t, const char *text)
+{
+    return t->companions.count && text_starts_any(text, (const char *const *)t->companions.word);
 }
 
 bool runner_test_was_left_out(const struct runner_test *t, const char *run, struct test_end *out)

@@ -30,6 +30,11 @@ bool runner_test_run(const struct runner_test *t, double seconds, const volatile
  * first short passing run of a Go test is repeated once with -test.v. */
 bool runner_test_was_left_out(const struct runner_test *t, const char *run, struct test_end *out);
 
+/* The command may have failed nevertheless, in a companion of the test. */
+bool runner_test_has_passed(const struct runner_test *t, const char *run);
+/* Whether the text starts with the name of one of the test's companions. */
+bool runner_starts_companion(const struct runner_test *t, const char *text);
+
 /* The ending according to the exit status and the output. It changes `output`. */
 void runner_ending_read(const struct runner_test *t, int status, char *output, struct test_end *out);
 

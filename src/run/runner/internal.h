@@ -38,7 +38,7 @@ struct runner {
 };
 
 extern const struct runner runner_go, runner_gotestsum, runner_cargo, runner_nextest, runner_ctest, runner_pytest,
-    runner_maven, runner_gradle, runner_make;
+    runner_maven, runner_gradle, runner_make, runner_automake;
 
 const struct runner *runner_of(char *const *command);      /* NULL: another command, or none */
 bool runner_has_project_file(const struct runner *runner); /* in the current directory */
@@ -49,6 +49,8 @@ bool build_step(const struct build *b, char *const *command, struct native_resul
 bool build_failed(const struct build *b, const struct native_result *r, struct drd_error *e);
 /* Whether the request wants the test that a report would call so. A NULL name stands for the suite as a whole. */
 bool build_wants(const struct build *b, const char *suite, const char *name);
+/* The same for "Suite.Name" of GoogleTest, whose own report has the suite and the name apart. */
+bool build_wants_dotted(const struct build *b, const char *name);
 /* Says whether this failed test of the request is the test that is added next. */
 void build_mark(const struct build *b, size_t failure, bool is_wanted);
 /* A test that runs the whole suite runs all its failed tests. */
@@ -57,6 +59,7 @@ struct runner_test *build_add(struct build *b, const char *suite, const char *na
 /* Adds those variables that the build did not inherit as they are. */
 void build_environment_add(const struct build *b, struct words *to, const char *variable);
 
+void runner_test_fini(struct runner_test *t);
 void test_report_add(struct runner_test *t, const struct failed_test *report);
 /* Completes the tests after they were listed. */
 void tests_finish(struct runner_tests *tests, const struct runner *runner);
@@ -68,10 +71,11 @@ void variables_of_user(struct words *environment);
 
 bool variables_go_reads_quotes(const char *program);
 
-/* ---- make.c ---- */
+/* ---- make.c, automake.c ---- */
 
 bool make_is_program(char *const *command);
 bool make_runs_only_go_tests(const struct build *b, char *const *command);
+bool automake_is_check(char *const *command, const char *directory);
 
 /* ---- capture.c ---- */
 

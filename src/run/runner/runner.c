@@ -7,6 +7,7 @@
 
 #include "runner/gradle_whole.h"
 #include "runner/group.h"
+#include "runner/harness.h"
 #include "runner/build_sandbox.h"
 #include "util/alloc.h"
 #include "util/secret.h"
@@ -147,6 +148,15 @@ bool build_wants(const struct build *b, const char *suite, const char *name)
     return true;
 }
 
+bool build_wants_dotted(const struct build *b, const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    char *suite = xstrndup(name, dot ? (size_t)(dot - name) : 0);
+    const bool is_wanted = *suite && build_wants(b, suite, dot + 1);
+    free(suite);
+    return is_wanted;
+}
+
 void build_mark(const struct build *b, size_t failure, bool is_wanted)
 {
     b->is_wanted[failure] = is_wanted;
@@ -195,7 +205,7 @@ void build_environment_add(const struct build *b, struct words *to, const char *
 
 /* ---- the whole build ---- */
 
-static void test_fini(struct runner_test *t)
+void runner_test_fini(struct runner_test *t)
 {
     free(t->name);
     free(t->suite);
@@ -205,6 +215,7 @@ static void test_fini(struct runner_test *t)
     free(t->report);
     words_fini(&t->skip_patterns);
     words_fini(&t->subtests);
+    words_fini(&t->companions);
     words_fini(&t->command);
     words_fini(&t->environment);
 }
@@ -217,7 +228,7 @@ void runner_tests_fini(struct runner_tests *tests)
     groups_free(tests->groups);
     tests->groups = NULL;
     for (size_t i = 0; i < tests->count; i++)
-        test_fini(&tests->test[i]);
+        runner_test_fini(&tests->test[i]);
     free(tests->test);
     tests->test = NULL;
     tests->count = 0;
@@ -344,6 +355,15 @@ static bool nothing_selected(const struct runner_request *request, const char *c
         *first->name ? first->name : first->suite);
 }
 
+/* The runners that only the project's files can tell. */
+static const struct runner *runner_by_files(const struct build *b)
+{
+    if (automake_is_check(b->request->command, b->directory))
+        return &runner_automake;
+    const struct harness *harness = harness_of(b->request->command, b->directory);
+    return harness ? harness->runner : NULL;
+}
+
 bool runner_build(const struct runner_request *request, struct runner_tests *out, struct drd_error *e)
 {
     struct build b = {.request = request, .tests = out};
@@ -356,6 +376,8 @@ bool runner_build(const struct runner_request *request, struct runner_tests *out
     char *typed = words_shell(request->command);
     secret_hide(typed, strlen(typed)); /* It becomes a test's name, which reports cut and escape. */
     b.runner = runner_find(request->command, &length);
+    if (!b.runner && !request->is_whole)
+        b.runner = runner_by_files(&b);
     const bool may_be_make = !b.runner && !request->is_whole && make_is_program(request->command);
     bool is_listed = !may_be_make || scratch_make(&b, e); /* Even a dry run of make executes commands. */
     if (may_be_make && is_listed && make_runs_only_go_tests(&b, request->command))

@@ -36,9 +36,12 @@ struct runner_test {
     const struct runner *runner; /* NULL: the test is a command that DRD does not know */
     bool is_go;                  /* the command starts a Go test program */
     bool is_jvm;                 /* the command is: java OPTION... MAIN CLASS METHOD */
-    struct words own_flags;      /* the words of the command or the environment that DRD added */
-    struct words skip_patterns;  /* output that matches one of these regular expressions means a skip */
-    struct runner_seen *seen;    /* may be NULL */
+    bool is_munit;
+    int skip_status;            /* This exit status means a skip; 0: none does. */
+    struct words companions;    /* Its command cannot leave out these other tests. Their results do not count. */
+    struct words own_flags;     /* the words of the command or the environment that DRD added */
+    struct words skip_patterns; /* output that matches one of these regular expressions means a skip */
+    struct runner_seen *seen;   /* may be NULL */
 };
 
 /* The first entry that tells which tests ran with it, or else the first entry. NULL: the test is from no report. */

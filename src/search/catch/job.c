@@ -161,6 +161,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     struct search_options o = c->options.search;
     o.setting.command = t->runner->command.word;
     o.setting.directory = t->runner->directory;
+    o.setting.test = t->runner;
     o.is_go_test = o.setting.faults && runner_is_go_test(o.setting.command);
     o.first += o.setting.faults ? job->test * TEST_SEEDS : 0;
     o.runs = t->searched + job->runs;

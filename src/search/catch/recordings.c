@@ -86,6 +86,7 @@ void recording_run(const struct catch *c, const struct job *job, struct job_resu
         return;
     }
 
+    explore_companion_excuse(t->runner, path, &out->result);
     explore_nodeless_excuse(&out->result);
     const enum run_outcome outcome = run_outcome_of(out->result.kind);
     out->unchecked = out->result.kind == TRIAGE_BROKEN;
@@ -123,7 +124,8 @@ static enum copy_end copy_record(const struct round *r, const char *path)
     unsetenv("DRD_SPOOL_BASE"); /* That directory may be read-only now, and /dev/shm is empty. */
     if (!recording_make(test, o, &result, &(struct drd_error){0}) || !result.kept)
         return COPY_NOT_RECORDED;
-    return result.exit_code ? COPY_FAILED : COPY_PASSED;
+    const bool has_failed = result.exit_code && !(test->companions.count && runner_test_has_passed(test, path));
+    return has_failed ? COPY_FAILED : COPY_PASSED;
 }
 
 static enum copy_end copy_await(pid_t pid)

@@ -43,6 +43,8 @@ void coverage_fact(void *context, const struct raft_fact *fact);
 void coverage_end(void *context, const struct raft_model *model);
 
 /* ---- try.c ---- */
+struct runner_test;
+
 struct explore_setting {
     char *const *command;
     const char *model;       /* file of the faults' model, NULL: the one built in */
@@ -61,6 +63,7 @@ struct explore_setting {
     const char *overlay;     /* as simulate_options.overlay */
     bool omits_loader;       /* Most runs are deleted. explore_run_keep gives the loader to the others. */
     bool excuses_no_nodes;   /* Each result goes through explore_nodeless_excuse. */
+    const struct runner_test *test; /* of the command, for explore_companion_excuse; may be NULL */
     bool is_confined;        /* a run from elsewhere has chosen the command */
     unsigned checks;         /* as in a try */
     /* May be NULL. A worker calls it with a failure's fingerprint as it is before the replays for the moment and the waits.
@@ -163,6 +166,8 @@ static inline bool explore_watch_is_in_vain(const struct raft_seen *seen)
 /* A test without nodes can still be flaky, and a search learns from the runs in which the test's own checks hold. So
  * such a run becomes healthy. The caller must not report the test as passed. */
 void explore_nodeless_excuse(struct triage_result *r);
+/* Makes the result a pass if the test has passed, and the finding is in a test that its command cannot leave out. */
+void explore_companion_excuse(const struct runner_test *test, const char *run, struct triage_result *r);
 
 /* The number of a broken rule and of the node that broke it. */
 struct raft_break;

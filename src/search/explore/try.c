@@ -26,6 +26,7 @@
 #include "probe/probe.h"
 #include "raft/properties.h"
 #include "replay/confine.h"
+#include "runner/ending.h"
 #include "simulate/simulate.h"
 #include "source/noting.h"
 #include "store/carried.h"
@@ -467,6 +468,14 @@ void explore_nodeless_excuse(struct triage_result *r)
         r->kind = TRIAGE_HEALTHY;
 }
 
+void explore_companion_excuse(const struct runner_test *test, const char *run, struct triage_result *r)
+{
+    const char *blamed = triage_is_of_raft(r->kind) ? r->raft_seen.test : r->test;
+    if (!r->has_error && runner_starts_companion(test, blamed) && runner_test_has_passed(test, run))
+        *r = (struct triage_result){.kind = TRIAGE_HEALTHY, .completion = r->completion, .nodes = r->nodes,
+                                    .raft_seen = r->raft_seen, .events = r->events, .bytes = r->bytes};
+}
+
 /* Only the project's own probe file, or a guess, can check any other Raft. */
 static bool has_only_library(struct store *run)
 {
@@ -502,6 +511,8 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
     triage_judge_store(run, l.coverage ? &watch : NULL, &out->result);
     if (s->excuses_no_nodes)
         explore_nodeless_excuse(&out->result);
+    if (s->test)
+        explore_companion_excuse(s->test, path, &out->result);
     coverage_destroy(l.coverage);
     out->reached = l.reach.goals;
     out->deeds = l.deeds.deeds;

@@ -453,6 +453,7 @@ bool verify_check(struct verify_result *r, const struct verify_options *o, struc
                                    .options = o};
         k.reruns.setting = (struct explore_setting){.command = k.target.test->command.word,
                                                     .directory = k.target.test->directory,
+                                                    .test = k.target.test,
                                                     .known = &k.others,
                                                     .recovery = r->subject.recovery,
                                                     .variables = variables.word,
