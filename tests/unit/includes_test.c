@@ -54,7 +54,7 @@ static const struct arrow {
     {"formats", ""},
     {"protocol", "formats flow store trace"},
     {"protocol/adapters", "formats protocol flow store trace"},
-    {"index", "protocol store trace"},
+    {"index", "protocol simulate store trace"},
     {"merge", "protocol failure flow store trace"},
     {"autopsy", "index failure protocol flow store trace"},
     {"raft", "protocol flow store trace"},

@@ -8,6 +8,7 @@
 #include "protocol/mark.h"
 #include "protocol/plain_text.h"
 #include "protocol/sources.h"
+#include "simulate/plan.h"
 #include "store/hosts.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
@@ -49,6 +50,7 @@ struct index {
     size_t saids;
     int64_t synced;                     /* path that the event at hand made durable; -1: none, or many */
     size_t synceds;
+    struct map drops;                   /* the sends that the run's plan has dropped, by process and event */
     struct source_hint hint;
     bool has_tls;
     bool failed;
@@ -187,12 +189,21 @@ static void on_opened(void *context, struct flow_connection *c, struct flow_end 
     index_step(x, put);
 }
 
+static bool is_dropped(const struct index *x, const struct flow_at *at)
+{
+    return x->drops.count && map_get(&x->drops, map_pair_key(at->process, at->sequence));
+}
+
 static void on_bytes(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
                      const struct flow_at *at)
 {
     struct index *x = context;
-    (void)at;
     x->has_tls |= plain_text_is_hello(end, way, data, length);
+    if (way == FLOW_SENT && is_dropped(x, at)) {
+        struct index_link *l = link_of(end->connection);
+        l->dropped[end->side] += length;
+        l->dropped_end[end->side] = end->offset[way] + length;
+    }
 }
 
 static void on_closed(void *context, struct flow_end *end, const struct flow_at *at)
@@ -303,13 +314,16 @@ static void on_message(void *context, struct flow_end *end, enum flow_way way, u
     struct index_link *l = link_of(end->connection);
     size_t count = x->saids && x->saids <= length ? x->saids : 1;
     l->process[end->side] = at->process; /* who accepts and who talks may be parent and child */
+    const bool is_lost = way == FLOW_SENT && (is_dropped(x, at) || end_offset - length < l->dropped_end[end->side]);
+    if (way == FLOW_SENT && !is_lost)
+        end_offset -= l->dropped[end->side];
     for (size_t i = 0; i < count; i++) {
         const struct index_said *said = x->saids ? &x->said[i] : &nothing;
         const struct index_part part = {
             .end = end_offset - (count - 1 - i), .length = i ? 0 : length, .sequence = at->sequence, .time = at->time,
             .process = at->process, .name = index_typed_name(x, name, raft_type_name(said->type)), .said = *said,
         };
-        x->failed |= !part_add(x, l, end->side, way, &part);
+        x->failed |= is_lost ? !message_row(x, l, &part, NULL) : !part_add(x, l, end->side, way, &part);
     }
     x->saids = 0;
 }
@@ -613,6 +627,7 @@ void index_destroy(struct index *x)
         sqlite3_finalize(x->statement[i]);
     for (int i = 0; i < INDEX_BATCHES; i++)
         batch_destroy(x->batch[i]);
+    map_fini(&x->drops);
     map_fini(&x->names);
     map_fini(&x->paths);
     map_fini(&x->thread_number);
@@ -633,11 +648,25 @@ static uint64_t events_total(struct store *s)
     return total;
 }
 
+static void drops_read(struct index *x, struct store *s)
+{
+    struct plan plan = {0};
+    char *text = store_fact_text(s, "plan");
+    const bool is_read = plan_read(&plan, text, &(struct drd_error){0});
+    for (size_t i = 0; is_read && i < plan.count; i++) {
+        if (plan.step[i].kind == PLAN_DROP)
+            map_put(&x->drops, map_pair_key(plan.step[i].process, plan.step[i].event), x);
+    }
+    plan_fini(&plan);
+    free(text);
+}
+
 static bool index_run(struct store *s, struct index *x, void (*progress)(void *context, uint64_t done, uint64_t total),
                       void *context, struct drd_error *e)
 {
     const uint64_t step = 1 << 16;
     x->run = s;
+    drops_read(x, s);
     walk_attach_traffic(x->walk, s);
     struct timeline *t = timeline_open(s, e);
     struct trace_event event;

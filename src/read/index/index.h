@@ -8,7 +8,7 @@
 #include "protocol/walk.h"
 
 /* Raised when the rows of an older index would be wrong or incomplete: they are made again. */
-#define INDEX_VERSION "7"
+#define INDEX_VERSION "8"
 
 struct index;
 struct index *index_create(sqlite3 *db, enum index_place place, struct drd_error *e); /* drops and makes the tables */
@@ -40,6 +40,8 @@ struct index_queue {
 struct index_link {
     uint64_t id;
     struct { struct index_queue sent, received; uint64_t matched; } way[2]; /* by the side that sends */
+    uint64_t dropped[2];     /* likewise: the bytes that a plan has dropped, by which the reader's offsets lag */
+    uint64_t dropped_end[2]; /* the sender's offset after the last of them */
     uint32_t process[2];
     bool paired;
 };
