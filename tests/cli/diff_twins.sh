@@ -22,7 +22,7 @@ twin none 0
 
 # ---- a node that lags behind ----
 twin entry 1
-has '^A passed. B passed. The seed is the same (1). The build is the same. \(Both ran at commit [0-9a-f]*. \)\?Inputs differ: .*CHANGE=entry'
+has '^A passed. B passed. Only in B, n3 ends behind: its log ends at index 2, and 3 is committed. The seed is the same (1). The build is the same. \(Both ran at commit [0-9a-f]*. \)\?Inputs differ: .*CHANGE=entry'
 has 'The runs diverge at 0.20. s: in A, n3 appends .* at index 3'
 has 'B the node takes no further step state follower, term 2, log ends at 2'
 expect 0 "$drd" why "$(sed -n 's/^why this step: *drd why //p' out)"
@@ -51,7 +51,7 @@ twin exit 1
 has 'B exited with status 3.* no difference in .* before B ended.* Only A goes on: n1@[0-9]* appends'
 no_step
 twin leader 1
-has 'may differ by chance.* n1 leads term 2, commits 1-3 .* n2 leads term 2, commits 1-3'
+has 'so DRD marks no step.* n1 leads term 2, commits 1-3 .* n2 leads term 2, commits 1-3'
 no_step
 
 # ---- a test that never waits ----

@@ -158,6 +158,32 @@ bool diff_is_change(const struct diff *d, const struct diff_item *a, const struc
 
 /* --- what matters --- */
 
+uint64_t diff_cluster_commit(const struct diff_run *r, size_t node)
+{
+    const struct raft_model *m = r->model;
+    uint64_t commit = 0;
+    for (size_t i = 0; node < r->outside && i < r->outside; i++) {
+        if (m->node[i].cluster == m->node[node].cluster)
+            commit = MAX(commit, r->node[i].commit);
+    }
+    return commit;
+}
+
+static bool ends_behind(const struct diff_run *r, size_t node)
+{
+    const struct diff_node *n = &r->node[node];
+    const bool is_read = r->kinds >> DIFF_APPEND & 1 && n->raft;
+    return is_read && MAX(n->last, n->commit) < diff_cluster_commit(r, node);
+}
+
+bool diff_is_only_behind(const struct diff *d, int side, size_t node)
+{
+    const size_t mate = (side ? d->back : d->pair)[node];
+    const bool are_logs_compared = !(d->options.ignored >> DIFF_APPEND & 1) && mate != ALIGN_NONE;
+    return are_logs_compared && d->run[!side]->node[mate].last > d->run[side]->node[node].last &&
+           ends_behind(d->run[side], node) && !ends_behind(d->run[!side], mate);
+}
+
 static bool message_matters(const struct diff_event *event)
 {
     if (!(event->flags & DIFF_SENT) || event->flags & DIFF_PRE_VOTE)
@@ -214,6 +240,22 @@ static bool is_decision(const struct diff_event *event)
     return (is_change && event->kind != DIFF_REFUSAL) || (event->kind == DIFF_MESSAGE && event->flags & DIFF_SENT && is_request);
 }
 
+/* Without logs, a node seems to lack the entries of every snapshot. */
+static bool is_received_snapshot(const struct diff_run *r, const struct diff_event *event)
+{
+    return event->is_received && !event->is_at_start && r->kinds >> DIFF_APPEND & 1;
+}
+
+/* The event brings an entry that the node's mate lacks at its end. */
+static bool is_missed_by_laggard(const struct diff *d, const struct diff_lane *lane, int side,
+                                 const struct diff_event *event)
+{
+    const size_t mate = lane->node[!side];
+    const bool brings_entries = event->kind == DIFF_APPEND || event->kind == DIFF_SNAPSHOT;
+    return brings_entries && mate != ALIGN_NONE && event->index > d->run[!side]->node[mate].last &&
+           diff_is_only_behind(d, !side, mate);
+}
+
 bool diff_matters(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap, int side, size_t at)
 {
     const struct diff_event *event = diff_event(d, side, &lane->list[side].item[at]);
@@ -221,13 +263,15 @@ bool diff_matters(const struct diff *d, const struct diff_lane *lane, const stru
         return true;
     if (d->matched[side][lane->list[side].item[at].event] == DIFF_MOVED)
         return false;
-    if (event->is_inferred && !(event->flags & DIFF_BACK))
+    if (is_missed_by_laggard(d, lane, side, event))
+        return true;
+    if (event->is_inferred && !(event->flags & DIFF_BACK) && event->kind != DIFF_SNAPSHOT)
         return event->kind != DIFF_TERM && has_counterpart(d, lane, gap, side, at);
     switch (event->kind) {
     case DIFF_REFUSAL: case DIFF_REQUEST:
         return false;
-    case DIFF_SNAPSHOT:
-        return has_counterpart(d, lane, gap, side, at);
+    case DIFF_SNAPSHOT: /* When a node compacts its own log says little. */
+        return is_received_snapshot(d->run[side], event) || has_counterpart(d, lane, gap, side, at);
     case DIFF_CANDIDATE:
         return part_of(d, side, event) == PART_CHOSEN;
     case DIFF_TERM:
@@ -251,42 +295,6 @@ bool diff_matters(const struct diff *d, const struct diff_lane *lane, const stru
     }
 }
 
-/* The other run's cluster came to this as well; this node of it did not hear of it before the end. */
-static bool known_elsewhere(const struct diff *d, int side, const struct diff_item *item)
-{
-    const struct diff_event *event = diff_event(d, side, item);
-    struct diff_run *other = d->run[!side];
-    uint64_t index = event->index + item->step, label = diff_term_label(d, side, event->term);
-    if (event->flags & DIFF_BACK)
-        return false;
-    for (size_t i = 0; i < other->nodes; i++) {
-        const struct diff_node *n = &other->node[i];
-        const struct diff_event *entry = diff_run_entry(other, i, index);
-        bool reached = event->kind == DIFF_APPEND || (event->kind == DIFF_COMMIT ? n->commit : n->applied) >= index;
-        bool same = !event->term || (entry && diff_term_label(d, !side, entry->term) == label);
-        if (reached && same && (entry || event->kind != DIFF_APPEND))
-            return true;
-    }
-    return false;
-}
-
-static bool gap_late(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap)
-{
-    for (int side = 0; side < 2; side++) {
-        if (gap->to[side] != lane->list[side].count)
-            return false;
-        for (size_t i = gap->from[side]; i < gap->to[side]; i++) {
-            const struct diff_event *event = diff_event(d, side, &lane->list[side].item[i]);
-            if (i % DIFF_ITEMS == 0)
-                diff_drop(d);
-            bool progress = event->kind == DIFF_APPEND || event->kind == DIFF_COMMIT || event->kind == DIFF_APPLY;
-            if (!progress || gap->from[!side] != gap->to[!side] || !known_elsewhere(d, side, &lane->list[side].item[i]))
-                return false;
-        }
-    }
-    return true;
-}
-
 static bool gap_matters(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap)
 {
     for (int side = 0; side < 2; side++) {
@@ -294,7 +302,7 @@ static bool gap_matters(const struct diff *d, const struct diff_lane *lane, cons
             if (i % DIFF_ITEMS == 0)
                 diff_drop(d);
             if (diff_matters(d, lane, gap, side, i))
-                return d->options.are_twins || !gap_late(d, lane, gap);
+                return true;
         }
     }
     return false;

@@ -23,7 +23,7 @@ struct diff_options {
     size_t nodes;
     uint32_t ignored;        /* bits of enum diff_kind that are left out */
     unsigned fields;         /* of enum diff_field that are not compared */
-    bool are_twins;          /* Nothing differs by chance, so a node that lags behind is a difference that matters. */
+    bool are_twins;          /* Nothing differs by chance, so every decision of a node matters. */
 };
 
 enum diff_match {
@@ -115,6 +115,9 @@ uint64_t diff_since(const struct diff *d, int side, uint32_t event); /* time aft
 uint64_t diff_term_label(const struct diff *d, int side, uint64_t term);
 uint64_t diff_peer_label(const struct diff *d, int side, uint16_t peer); /* equal for the nodes of a pair */
 bool diff_matters(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap, int side, size_t at);
+uint64_t diff_cluster_commit(const struct diff_run *r, size_t node); /* the highest commit index of its cluster */
+/* At the end, the node's log lacks a committed entry, and in the other run it does not. */
+bool diff_is_only_behind(const struct diff *d, int side, size_t node);
 bool diff_event_is_wanted(const struct diff *d, const struct diff_run *r, const struct diff_event *event); /* by the options */
 /* The same thing with another outcome. */
 bool diff_is_change(const struct diff *d, const struct diff_item *a, const struct diff_item *b);
@@ -169,6 +172,8 @@ uint64_t diff_logs(const struct diff_column pair[2], size_t rows, size_t context
 /* The same for all nodes of both runs. Nodes of a run share a column if their logs are equal. */
 void diff_all_logs(const struct diff *d, size_t rows, const struct diff_style *style, FILE *out);
 uint64_t diff_logs_unseen(const struct diff_column pair[2]); /* counts the indexes that neither log showed */
+/* Only the digest of this append has its whole command. */
+bool diff_text_is_cut(const struct diff_run *r, const struct diff_event *entry);
 /* Compares two appends of one index. Accepts NULL for either. */
 bool diff_entries_are_equal(const struct diff_run *a_run, const struct diff_event *a, const struct diff_run *b_run,
                             const struct diff_event *b);

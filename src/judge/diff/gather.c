@@ -189,7 +189,11 @@ static void snapshot_see(const struct gather *at, uint64_t index, uint64_t term)
     struct diff_node *n = at->node;
     if (index <= n->base)
         return;
-    gather_emit(at, DIFF_SNAPSHOT, term, index)->content = at->fact->entry.digest;
+    const struct diff_event *held = diff_run_entry(at->run, (size_t)(n - at->run->node), index);
+    const bool lacks_entry = held ? term && held->term != term : index > n->last;
+    struct diff_event *event = gather_emit(at, DIFF_SNAPSHOT, term, index);
+    event->content = at->fact->entry.digest;
+    event->is_received = lacks_entry && index > n->commit;
     n->base = index;
     const bool drops_log = at->after.last < at->before.last && !at->member->disk; /* A file shows that itself. */
     n->last = MAX(drops_log ? at->after.last : n->last, index);

@@ -17,6 +17,11 @@ static const struct diff_event *cell(const struct diff_column *c, uint64_t index
     return diff_run_entry(c->run, c->node, index);
 }
 
+bool diff_text_is_cut(const struct diff_run *r, const struct diff_event *entry)
+{
+    return entry->content && text_ends(diff_run_text(r, entry), "...");
+}
+
 bool diff_entries_are_equal(const struct diff_run *a_run, const struct diff_event *a, const struct diff_run *b_run,
                             const struct diff_event *b)
 {
@@ -27,10 +32,9 @@ bool diff_entries_are_equal(const struct diff_run *a_run, const struct diff_even
     if (a->term != b->term || a->content == b->content)
         return a->term == b->term;
 
-    /* Two runs give one command different ids. Within a run, the part that a text has lost counts too. */
-    const char *text = diff_run_text(a_run, a);
-    const bool differs_beyond_text = a_run == b_run && a->content && b->content && text_ends(text, "...");
-    return text_is(text, diff_run_text(b_run, b)) && !differs_beyond_text;
+    /* Two runs give one command different ids, which a whole text leaves out. */
+    const bool differs_beyond_text = diff_text_is_cut(a_run, a) && b->content;
+    return text_is(diff_run_text(a_run, a), diff_run_text(b_run, b)) && !differs_beyond_text;
 }
 
 static bool row_differs(const struct diff_column *column, size_t columns, uint64_t index)

@@ -5,12 +5,13 @@
 
 #define TICK_NS 100000 /* of diff_event.time */
 
-/* As in diff_entries_are_equal, bytes that the text does not show are no difference between two runs. */
+/* As in diff_entries_are_equal, bytes that a whole text does not show are no difference between two runs. */
 static uint64_t entry_key(const struct diff *d, int side, size_t node, const struct diff_event *entry)
 {
     const bool has_command = !(d->options.fields & DIFF_FIELD_CONTENT) && entry->type != 'm';
     const uint64_t part[] = {node, entry->index, d->options.fields & DIFF_FIELD_TERM ? 0 : entry->term,
-                             map_text_key(has_command ? diff_run_text(d->run[side], entry) : "")};
+                             map_text_key(has_command ? diff_run_text(d->run[side], entry) : ""),
+                             has_command && diff_text_is_cut(d->run[side], entry) ? entry->content : 0};
     return map_key(part, sizeof part);
 }
 

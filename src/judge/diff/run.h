@@ -72,6 +72,7 @@ struct diff_event {
     uint8_t kind, type, flags, trigger_type;
     bool is_inferred; /* Only a later message or sample showed it, so a run may lack it by chance. */
     bool is_unseen;   /* append, truncate: the messages only imply it */
+    bool is_received; /* snapshot: the node lacked its entries, so it has not taken the snapshot itself */
     bool is_at_start; /* The node has only loaded this state. */
 };
 

@@ -52,6 +52,15 @@ static bool share_fact(const struct inputs_run run[2], const char *key)
     return store_fact(run[0].store, key, a, sizeof a) && store_fact(run[1].store, key, b, sizeof b) && text_is(a, b);
 }
 
+/* A run that resumes a recording has that recording's first process, with its pid and its time in nanoseconds. */
+static bool share_recording(const struct inputs_run run[2])
+{
+    const bool has_resumed = store_fact(run[0].store, SIMULATE_RESUMED_FACT, NULL, 0) ||
+                             store_fact(run[1].store, SIMULATE_RESUMED_FACT, NULL, 0);
+    return has_resumed && run[0].processes && run[1].processes && run[0].process->pid == run[1].process->pid &&
+           run[0].process->start == run[1].process->start;
+}
+
 /* A stored time has nine decimals: "0.050000000" becomes "0.05". */
 static char *zeros_trim(char *line)
 {
@@ -86,7 +95,9 @@ static void steps_find(struct diff_setup *s, int side, const struct plan *own, c
         *ARRAY_ADD(s->step[side], s->steps[side]) = NULL;
         memmove(s->step[side] + at + 1, s->step[side] + at, (s->steps[side] - at - 1) * sizeof line);
         s->step[side][at] = zeros_trim(line);
-        s->are_twins &= step->kind != PLAN_FRESH && step->kind != PLAN_SCHEDULE && step->kind != PLAN_RANDOM;
+        s->is_reseeded |=
+            s->are_twins && (step->kind == PLAN_FRESH || step->kind == PLAN_SCHEDULE || step->kind == PLAN_RANDOM);
+        s->are_twins &= !s->is_reseeded;
     }
     map_fini(&known);
 }
@@ -95,6 +106,7 @@ void diff_setup_read(struct diff_setup *s, const struct inputs_run run[2])
 {
     const bool resume_alike = share_fact(run, "follow_seed") && share_fact(run, SIMULATE_RESUMED_FACT);
     *s = (struct diff_setup){.are_twins = share_fact(run, "seed") || resume_alike};
+    s->is_resumed = share_recording(run);
     struct loaded loaded[2];
     struct plan plan[2] = {0};
     for (int side = 0; side < 2; side++) {

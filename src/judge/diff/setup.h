@@ -10,8 +10,10 @@ enum diff_builds { DIFF_BUILDS_UNKNOWN, DIFF_BUILDS_SAME, DIFF_BUILDS_DIFFER };
 struct diff_setup {
     bool is_simulated[2];
     uint64_t seed[2];
-    bool are_twins;  /* Both are simulated from one start with one seed, so they do not differ by chance. */
-    bool is_renamed; /* They would be twins, but a program has two names, and its name selects its random numbers. */
+    bool are_twins;   /* Both are simulated from one start with one seed, so they do not differ by chance. */
+    bool is_renamed;  /* They would be twins, but a program has two names, and its name selects its random numbers. */
+    bool is_reseeded; /* They would be twins, but only one plan changes the random numbers or the schedule. */
+    bool is_resumed;  /* One resumes the other, which is a recording, or both resume the same recording. */
 
     char commit[2][COMMIT_SIZE]; /* "": not known */
     enum diff_builds builds;

@@ -58,6 +58,7 @@ uint64_t compared_run_since(const struct compared_run *r, uint64_t time);
 /* comparison_words.c. Each text is to be freed, and may hold any character of the programs. NULL: there is nothing to
  * say. */
 char *comparison_end_text(const struct comparison *c, int side);
+char *comparison_behind_text(const struct comparison *c, int side); /* of the first node that lags only in this run */
 char *comparison_rule_text(const struct comparison *c, int side);
 char *comparison_setup_text(const struct comparison *c);
 char *comparison_commit_text(const struct comparison *c);

@@ -54,6 +54,20 @@ char *comparison_rule_text(const struct comparison *c, int side)
                      sentence_text(&renamed, says, sizeof says));
 }
 
+char *comparison_behind_text(const struct comparison *c, int side)
+{
+    const struct diff_run *r = &c->side[side].events;
+    for (size_t node = 0; !c->problem && node < r->outside; node++) {
+        const struct diff_event entry = {.node = (uint16_t)node, .kind = DIFF_APPEND};
+        if (diff_event_is_wanted(&c->diff, r, &entry) && diff_is_only_behind(&c->diff, side, node))
+            return xasprintf("Only in %c, %s ends behind: its log %s index %" PRIu64 ", and %" PRIu64 " is committed.",
+                             'A' + side, diff_run_name(r, node),
+                             diff_run_infers_log(r, node) ? "seems to end at" : "ends at", r->node[node].last,
+                             diff_cluster_commit(r, node));
+    }
+    return NULL;
+}
+
 char *comparison_setup_text(const struct comparison *c)
 {
     static const char *const builds[] = {[DIFF_BUILDS_UNKNOWN] = "",
@@ -69,11 +83,17 @@ char *comparison_setup_text(const struct comparison *c)
         return xasprintf("The seed is the same (%" PRIu64 ").%s", s->seed[0], build);
     if (!s->is_simulated[0] && !s->is_simulated[1])
         return xasprintf("These are recordings, so their timing differs by chance.%s", build);
+    if (s->is_resumed)
+        return xasprintf(
+            "These runs have the same beginning, since %s.%s",
+            s->is_simulated[0] && s->is_simulated[1] ? "both resume one recording" : "one resumes the other", build);
     if (s->is_simulated[0] != s->is_simulated[1])
         return xasprintf("Only %c is simulated, so the timing differs by chance.%s", 'A' + s->is_simulated[1], build);
     if (s->is_renamed)
-        return xasprintf("The seed is the same, but programs with different names get different random numbers. So "
-                         "their events may differ by chance.%s",
+        return xasprintf("The seed is the same, but programs with different names get different random numbers.%s",
+                         build);
+    if (s->is_reseeded)
+        return xasprintf("The seed is the same (%" PRIu64 "), but a plan changes later random numbers.%s", s->seed[0],
                          build);
     if (s->seed[0] == s->seed[1])
         return xasprintf("These runs get different random numbers, so their events differ by chance.%s", build);
@@ -235,7 +255,7 @@ static char *shift_text(const struct comparison *c)
     const struct raft_step *step = &t->step[t->side];
     char time[TEXT_MAX], name[STEP_NAME_SIZE];
     return xasprintf("Their steps differ from %s on (%s in %c). A shift in timing or in random numbers can explain "
-                     "that, so later events may differ by chance.",
+                     "that, so DRD marks no step.",
                      time_text(r, step->at.time, time), step_name(&r->names, step->node, &step->at, name),
                      'A' + t->side);
 }

@@ -272,9 +272,15 @@ char *logs_part_text(const struct comparison *c)
     if (!part.index)
         return NULL;
 
+    const struct diff_event *const *e = part.entry;
+    const bool read_alike = e[0] && e[1] && e[0]->term == e[1]->term &&
+                            text_is(diff_run_text(&c->side[0].events, e[0]), diff_run_text(&c->side[1].events, e[1]));
     char *own = append_text(c, &part, part.side), *other = append_text(c, &part, !part.side);
-    char *text = xasprintf("The runs' logs part at index %" PRIu64 ": only in %c, %s. In %c, %s.", part.index,
-                           'A' + part.side, own, 'A' + !part.side, other);
+    char *text = read_alike ? xasprintf("The runs' logs part at index %" PRIu64
+                                        ": in %c, %s. In %c, the command begins alike and ends differently.",
+                                        part.index, 'A' + part.side, own, 'A' + !part.side)
+                            : xasprintf("The runs' logs part at index %" PRIu64 ": only in %c, %s. In %c, %s.",
+                                        part.index, 'A' + part.side, own, 'A' + !part.side, other);
     free(own);
     free(other);
     return text;

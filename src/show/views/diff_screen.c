@@ -64,6 +64,8 @@ static void head_print(const struct diff_screen *s, FILE *out)
     sentence_print(s, "", diverged_text(c), out);
     diverged_draw(c, &(struct logs_pen){DIFF_SCREEN_COLUMNS, out, s->view->style.bad, .plain = s->view->style.plain});
     rules_print(s, out);
+    for (int side = 0; side < 2; side++)
+        sentence_print(s, "", comparison_behind_text(c, side), out);
     sentence_print(s, "", comparison_setup_text(c), out);
     sentence_print(s, "", comparison_commit_text(c), out);
     sentence_print(s, "", comparison_plan_text(c, 0), out);

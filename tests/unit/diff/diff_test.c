@@ -327,8 +327,8 @@ static void another_entry(void **unused)
     end(&d, &a, &b);
 }
 
-/* A node that had not heard of a commit when the run ended differs in nothing that matters; a commit that nobody else has does. */
-static void late_is_not_different(void **unused)
+/* A node that ends behind in only one run matters, also if the rest of its cluster has come as far. */
+static void ending_behind_matters(void **unused)
 {
     struct cluster a, b;
     struct diff d;
@@ -341,8 +341,9 @@ static void late_is_not_different(void **unused)
     append_entry(&b, 2, 2, 2, "x=A");
     state(&b, 2, RAFT_FACT_COMMIT, 2, 0);
     compare(&d, &a, &b, &no_options);
-    assert_false(d.first.any);
+    assert_first(&d, NULL, "commits index 1");
     assert_int_equal(d.lanes, 1);
+    assert_false(diff_is_only_behind(&d, 0, 2)); /* Its log is complete. */
     diff_fini(&d);
     diff_init(&d, &a.run, &b.run, &twins);
     assert_first(&d, NULL, "commits index 1");
@@ -357,6 +358,27 @@ static void late_is_not_different(void **unused)
     compare(&d, &a, &b, &no_options);
     assert_first(&d, NULL, "commits index 3");
     end(&d, &a, &b);
+}
+
+static void only_received_snapshots_matter(void **unused)
+{
+    struct cluster a, b;
+    struct diff d;
+    (void)unused;
+    for (unsigned node = 0; node < 3; node += 2) { /* n1 compacts its log, and n3 lacks the entry. */
+        cluster_init(&a, numbers);
+        cluster_init(&b, numbers);
+        story(&a, 2, 1, "x=A");
+        story(&b, 2, 1, "x=A");
+        heartbeat(&a, 0, 2, 2);
+        heartbeat(&b, 0, 2, 2);
+        state(&b, node, RAFT_FACT_SNAPSHOT, 2, 2);
+        compare(&d, &a, &b, &no_options);
+        assert_int_equal(d.first.any, node == 2);
+        assert_int_equal(diff_is_only_behind(&d, 0, 2), node == 2);
+        assert_false(diff_is_only_behind(&d, 1, 2));
+        end(&d, &a, &b);
+    }
 }
 
 /* What is missing on one side is extra on the other. */
@@ -608,7 +630,7 @@ int main(void)
         cmocka_unit_test(another_entry),
         cmocka_unit_test(bootstrap_order_is_no_difference),
         cmocka_unit_test(entries_that_read_the_same),
-        cmocka_unit_test(etcd_request_ids_are_no_difference), cmocka_unit_test(late_is_not_different), cmocka_unit_test(both_ways),
+        cmocka_unit_test(etcd_request_ids_are_no_difference), cmocka_unit_test(ending_behind_matters), cmocka_unit_test(only_received_snapshots_matter), cmocka_unit_test(both_ways),
         cmocka_unit_test(in_vain), cmocka_unit_test(a_vote_among_refusals), cmocka_unit_test(sent_by_nobody), cmocka_unit_test(an_older_configuration),
         cmocka_unit_test(logs_that_only_messages_show),
         cmocka_unit_test(members_are_no_entry),
