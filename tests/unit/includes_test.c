@@ -132,7 +132,8 @@ static const struct arrow {
     {"views",
      "clients history fields log export report patch verify explore answer screen sections doc conclude cause "
      "verdict why diff steps formats "
-     "raft code source probe tracer failure incident index protocol flow runner simulate replay record store trace"},
+     "raft code source probe tracer failure incident index protocol flow runner simulate replay record program "
+     "store trace"},
     {"page",
      "views report clients fields graph question steps answer describe screen sections doc conclude proof promise "
      "account hang fingerprint stall cause verdict why source autopsy incident failure diff history raft protocol flow "

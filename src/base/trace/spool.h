@@ -310,7 +310,9 @@ struct replay_file {
     char root[512];      /* DRD's loader finds files below it, by their recorded paths. "": where these say */
     uint32_t slow;       /* enum slow_path of trace/slow.h */
     uint32_t inexact_preemptions; /* answer of the shim: at so many, the thread may have stopped in another round */
+    char other_library[512]; /* with `other_build`: REPLAY_OTHER_LIBRARY replaces the library with this recorded path; "": none */
 };
+#define REPLAY_OTHER_LIBRARY "/other-library" /* a link in `dir` */
 #define REPLAY_MEASURE 1
 
 #endif

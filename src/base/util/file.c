@@ -1,7 +1,9 @@
 #include "util/file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -50,4 +52,22 @@ void file_parents_make(char *path)
         mkdir(path, 0700);
         *slash = '/';
     }
+}
+
+bool file_has_any(const char *path, char *const text[], size_t texts)
+{
+    struct stat st;
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    const bool has_bytes = fd >= 0 && !fstat(fd, &st) && st.st_size > 0;
+    char *bytes = has_bytes ? mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
+    if (fd >= 0)
+        close(fd);
+    if (bytes == MAP_FAILED)
+        return false;
+
+    bool has = false;
+    for (size_t i = 0; i < texts && !has; i++)
+        has = memmem(bytes, (size_t)st.st_size, text[i], strlen(text[i])) != NULL;
+    munmap(bytes, (size_t)st.st_size);
+    return has;
 }

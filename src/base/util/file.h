@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 /* These transfer all the bytes, or return false. */
+bool file_has_any(const char *path, char *const text[], size_t texts); /* false also if it cannot be read */
 bool file_write_all(int fd, const void *data, size_t length);
 bool file_write_at(int fd, const void *data, size_t length, uint64_t offset);
 bool file_read_at(int fd, void *out, size_t length, uint64_t offset);

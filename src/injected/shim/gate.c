@@ -126,6 +126,8 @@ static HOT long gate_answer(struct call *call)
         return signals_return(call);
     if (is_memory_call(call->nr) && departure_watches() && !memory_maps_file(call))
         return memory_place(call);
+    if (shim_world == WORLD_TRACE && stream.file->other_build && other_library_call(call, &result))
+        return result;
     if (simulated && shim_world == WORLD_LIVE)
         spin_gate_entered();
     if (event_call(call, &result))

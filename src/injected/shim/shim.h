@@ -273,6 +273,7 @@ uint32_t trace_elements(void);               /* of the record that was taken and
 void trace_done(uint8_t *end);               /* the record ends here */
 uint32_t trace_next_thread(void);            /* whose turn it is when this thread has ended */
 void trace_end_traced(void);                 /* does not return where another program began to trace this one */
+bool trace_maps_before_close(const char *path); /* The next records map this image before they close a file. */
 bool trace_fails(const struct call *call);   /* is the next record this call, with an error? */
 bool trace_signal_follows(int where);        /* was a signal delivered right here? See TRACE_SIGNAL */
 #define TRACE_PEEK_CLOCK 0x7fff0001
@@ -313,6 +314,7 @@ void echo_break(void);                       /* what follows is no part of a lin
 
 /* departure.c: another build of the program */
 bool departure_watches(void);
+bool other_library_call(const struct call *call, long *result); /* other_library.c; false: the recording answers */
 void departure_call(const struct call *call);          /* that is compared from here on; NULL: done */
 uint8_t *departure_event(int code, unsigned fields);   /* the beginning of an event's record: its first field */
 void departure_compare(int code, uint8_t *end, const char *what);

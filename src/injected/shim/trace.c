@@ -429,6 +429,22 @@ bool trace_fails(const struct call *call)
     return result < 0 && result > -4096;
 }
 
+bool trace_maps_before_close(const char *path)
+{
+    for (uint8_t *at = stream.at, *fields; at < stream.limit; at = must(unpack_skip(at, stream.limit))) {
+        const int code = record_code(at, &fields);
+        const bool has_open_failed = code == SYS_openat && at > stream.at;
+        if (code == SYS_close || has_open_failed)
+            return false;
+        if (code != TRACE_IMAGE)
+            continue;
+        size_t length;
+        const uint8_t *image = trace_blob(&fields, &length);
+        return length == strlen(path) && !memcmp(image, path, length);
+    }
+    return false;
+}
+
 /* Is the next record a TRACE_SIGNAL or TRACE_SWITCH that happened at this place of the gate? */
 static bool follows_here(int code, int where)
 {

@@ -1,6 +1,5 @@
 /* Starts gdb with the commands of gdb.py, and serves it on a private socket. */
 #include <fcntl.h>
-#include <gelf.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -8,6 +7,7 @@
 #include "debugger/debugger.h"
 #include "replay/compat.h"
 #include "replay/session.h"
+#include "program/soname.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -18,25 +18,10 @@ __asm__(".pushsection .rodata\n"
         ".byte 0\n"
         ".popsection");
 
-/* Valid as long as `elf`. NULL: it has none. */
-static const char *soname_find(Elf *elf)
-{
-    GElf_Shdr header;
-    GElf_Dyn entry;
-    for (Elf_Scn *s = NULL; elf && (s = elf_nextscn(elf, s));) {
-        Elf_Data *data = gelf_getshdr(s, &header) && header.sh_type == SHT_DYNAMIC ? elf_getdata(s, NULL) : NULL;
-        for (int i = 0; data && gelf_getdyn(data, i, &entry); i++) {
-            if (entry.d_tag == DT_SONAME)
-                return elf_strptr(elf, header.sh_link, entry.d_un.d_val);
-        }
-    }
-    return NULL;
-}
-
 static bool link_add(const char *directory, const char *name, const char *file)
 {
     char path[2 * PATH_MAX];
-    if (!name || strchr(name, '/'))
+    if (strchr(name, '/'))
         return false;
     snprintf(path, sizeof path, "%s/%s", directory, name);
     return !symlink(file, path);
@@ -49,15 +34,11 @@ static void libraries_write(FILE *out, const struct debugger *d)
     const struct tracer_object *object;
     snprintf(directory, sizeof directory, "%s/libraries", d->directory.path);
     mkdir(directory, 0700);
-    elf_version(EV_CURRENT);
     for (size_t i = tracer_objects(d->tracer, &object); i-- > 0;) {
-        const int fd = open(object[i].file, O_RDONLY | O_CLOEXEC);
-        Elf *elf = fd < 0 ? NULL : elf_begin(fd, ELF_C_READ_MMAP, NULL);
+        char soname[NAME_MAX + 1];
         link_add(directory, text_base_name(object[i].path), object[i].file);
-        link_add(directory, soname_find(elf), object[i].file);
-        elf_end(elf);
-        if (fd >= 0)
-            close(fd);
+        if (soname_read(object[i].file, soname))
+            link_add(directory, soname, object[i].file);
     }
     fprintf(out, "set solib-search-path %s\n", directory);
 }

@@ -19,6 +19,7 @@
 #include "store/origin.h"
 #include "store/pack.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 void session_notice(struct replay *r, const char *line)
 {
@@ -291,8 +292,12 @@ static bool has_other_cache(struct replay *r, const struct manifest *m)
 
 static bool check_files(struct replay *r, struct manifest *m, struct drd_error *e)
 {
+    for (size_t i = 0; r->options.other_library && i < m->objects; i++) {
+        if (text_is(m->object[i].path, r->options.other_library))
+            m->object[i].id.length = 0; /* The user may have rebuilt it in place. */
+    }
     if (r->options.other_build)
-        return manifest_check_libraries(m, e);
+        return r->options.other_library ? manifest_check_files(m, e) : manifest_check_libraries(m, e);
     if (has_other_cache(r, m))
         error_set(e, DRD_EXIT_CANNOT, LINKER_CACHE " has changed in size, which moves the libraries");
     else if (check_objects(r, m, e))

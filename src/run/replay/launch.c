@@ -174,7 +174,8 @@ static void readables_list(const struct launch *l, struct confinement *c)
     for (size_t i = 0; i < l->data_files; i++)
         readable_add(c, l->data_file[i]);
     readable_add(c, "/etc/ld.so.cache");
-    const bool searches_libraries = l->is_other_build || !manifest_by_loader(m);
+    readable_add(c, l->other_build);
+    const bool searches_libraries = l->other_build || !manifest_by_loader(m);
     for (size_t i = 0; searches_libraries && i < sizeof system_libraries / sizeof *system_libraries; i++)
         readable_add(c, system_libraries[i]);
 }

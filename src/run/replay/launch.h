@@ -19,7 +19,7 @@ struct launch {
     size_t libraries;
     char *const *data_file; /* those of them that are no programs, and were found to have the recorded contents */
     size_t data_files;
-    bool is_other_build;  /* the program may need libraries that the recording does not name */
+    const char *other_build; /* or NULL; it may need libraries that the recording does not name */
     bool must_confine;    /* do not start it unless it can be confined completely */
 };
 

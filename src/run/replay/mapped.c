@@ -31,3 +31,22 @@ void mapped_later(const struct trace_event *event, mapped_fn fn, void *context)
         memcpy(recorded.byte, id.data, id.length);
     fn(context, path, (uint64_t)event->field[1], &recorded);
 }
+
+static bool wants_no_call(const void *context, int32_t call)
+{
+    (void)context;
+    (void)call;
+    return false;
+}
+
+void mapped_of_process(struct store *s, const struct store_process *p, mapped_fn at_start, mapped_fn later,
+                       void *context)
+{
+    struct trace_event event;
+    struct stream *stream = stream_open(s, p->number, NULL);
+    if (stream && !p->forked && stream_next(stream, &event, NULL) > 0)
+        mapped_at_start(&event, at_start, context);
+    while (stream && stream_next_wanted(stream, &event, wants_no_call, NULL, NULL) > 0)
+        mapped_later(&event, later, context);
+    stream_close(stream);
+}

@@ -4,6 +4,7 @@
 #define DRD_REPLAY_MAPPED_H
 
 #include "replay/manifest.h"
+#include "store/store.h"
 #include "trace/reader.h"
 
 /* `base`: 0 of a piece that is not the head of its file, and of a program that lies where its file says. */
@@ -13,5 +14,8 @@ typedef void (*mapped_fn)(void *context, const char *path, uint64_t base, const 
 void mapped_at_start(const struct trace_event *start, mapped_fn fn, void *context);
 /* Any event behind it. */
 void mapped_later(const struct trace_event *event, mapped_fn fn, void *context);
+/* Both, for all events of a process. */
+void mapped_of_process(struct store *s, const struct store_process *p, mapped_fn at_start, mapped_fn later,
+                       void *context);
 
 #endif

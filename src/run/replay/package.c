@@ -6,31 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "replay/stack.h"
+#include "util/file.h"
 
 #define LISTS "/var/lib/dpkg/info/"
 #define OBJECTS_NAMED 3 /* in a note */
-
-static bool list_has(const char *list, char *const line[], size_t lines)
-{
-    struct stat st;
-    bool has = false;
-    int fd = open(list, O_RDONLY | O_CLOEXEC);
-    bool open_ok = fd >= 0 && !fstat(fd, &st) && st.st_size > 0;
-    char *text = open_ok ? mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
-    if (fd >= 0)
-        close(fd);
-    if (text == MAP_FAILED)
-        return false;
-    for (size_t i = 0; i < lines && !has; i++)
-        has = memmem(text, (size_t)st.st_size, line[i], strlen(line[i])) != NULL;
-    munmap(text, (size_t)st.st_size);
-    return has;
-}
 
 /* Where / has links into /usr, a package may name either; and a library has links of its own. */
 static size_t spellings(const char *path, char line[4][PATH_MAX + 8])
@@ -58,7 +41,7 @@ static bool package_of(const char *path, char *out, size_t size)
         line[i] = text[i];
     if (lines && !glob(LISTS "*.list", GLOB_NOSORT, NULL, &found))
         for (size_t i = 0; i < found.gl_pathc && !known; i++)
-            if ((known = list_has(found.gl_pathv[i], line, lines))) {
+            if ((known = file_has_any(found.gl_pathv[i], line, lines))) {
                 const char *name = found.gl_pathv[i] + strlen(LISTS);
                 snprintf(out, size, "%.*s", (int)strcspn(name, ":"), name);
                 out[strlen(out) - (strchr(name, ':') ? 0 : strlen(".list"))] = 0;

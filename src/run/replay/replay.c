@@ -20,8 +20,10 @@
 #include "store/origin.h"
 #include "store/redact.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/installed.h"
 #include "util/processors.h"
+#include "util/text.h"
 
 #define PATIENCE 30               /* seconds */
 #define PATIENCE_AT_END 2         /* once all events have happened: it was killed while it computed */
@@ -155,6 +157,17 @@ static enum replay_echo echo_of(const struct replay *r, const struct store_proce
     return store_process_is_helper(p) ? REPLAY_ECHO_SEEN : REPLAY_ECHO_FILES;
 }
 
+static bool library_replace(const struct replay *r, struct replay_file *header, struct drd_error *e)
+{
+    char link[sizeof r->stage.path + sizeof REPLAY_OTHER_LIBRARY];
+    if (strlen(r->options.other_library) >= sizeof header->other_library)
+        return error_set(e, DRD_EXIT_CANNOT, "cannot replace %.200s...: its path is too long", r->options.other_library);
+    text_copy(r->options.other_library, header->other_library, sizeof header->other_library);
+    snprintf(link, sizeof link, "%s" REPLAY_OTHER_LIBRARY, r->stage.path);
+    return !symlink(r->options.other_build, link) || errno == EEXIST ||
+           error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", link);
+}
+
 static bool stage_member(struct replay *r, size_t i, struct drd_error *e)
 {
     const struct store_process *p = &r->process[i];
@@ -170,7 +183,7 @@ static bool stage_member(struct replay *r, size_t i, struct drd_error *e)
         r->header[i]->wait_for_debugger = REPLAY_WAITS_FOR_READER;
     r->header[i]->echo = r->options.echo && is_wanted(r, i) ? echo_of(r, p) : REPLAY_ECHO_NONE;
     r->header[i]->other_build = r->options.other_build != NULL;
-    return true;
+    return !r->options.other_library || library_replace(r, r->header[i], e);
 }
 
 static bool must_confine(const struct replay *r)
@@ -196,6 +209,13 @@ static bool confinement_check(struct replay *r, struct drd_error *e)
     return true;
 }
 
+/* A run carries its own loader, and an older one would silently load the recorded library. */
+static bool loader_replaces_libraries(const struct manifest *m)
+{
+    char *const mark[] = {REPLAY_OTHER_LIBRARY};
+    return manifest_by_loader(m) && file_has_any(m->loader, mark, 1);
+}
+
 bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e)
 {
     size_t root = slot->group->member[0];
@@ -206,7 +226,11 @@ bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e)
     mask_reveal(r->store, was_revealed);
     if (!has_manifest)
         return false;
-    if (r->options.other_build)
+    if (r->options.other_library && !loader_replaces_libraries(&m)) {
+        manifest_fini(&m);
+        return error_set(e, DRD_EXIT_CANNOT, "cannot replace a library in a recording of an earlier DRD; record it again");
+    }
+    if (r->options.other_build && !r->options.other_library)
         manifest_other_build(&m, r->options.other_build);
     stage_file(&r->stage, r->process[root].number, "", stream, sizeof stream);
     stage_file(&r->stage, r->process[root].number, ".err", errors, sizeof errors);
@@ -219,7 +243,7 @@ bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e)
                              .echo = r->header[root]->echo || r->options.passes_output, .root = session_root(r),
                              .stage = r->stage.path, .library = r->library, .libraries = r->libraries,
                              .data_file = r->data_file, .data_files = r->data_files,
-                             .is_other_build = r->options.other_build != NULL, .must_confine = must_confine(r) };
+                             .other_build = r->options.other_build, .must_confine = must_confine(r) };
     bool ok = launch_program(&launch, &slot->leader, e);
     manifest_fini(&m);
     return ok;

@@ -63,6 +63,7 @@ struct replay_options {
      * recorded. Where data differs that it gives away, `departs` is called; false: it shall go on, as if it were equal. Where
      * anything else differs, too, but then the replay ends. NULL: the recorded program */
     const char *other_build;
+    const char *other_library; /* the recorded path of a library that `other_build` replaces instead; may be NULL */
     bool (*departs)(void *context, const struct replay_file *file);
     struct allowance allowance; /* When it is spent, whatever still runs counts as hung. */
 };

@@ -63,24 +63,6 @@ static void module_add(void *context, const char *path, uint64_t base, const str
         file_add(context, path, base, id);
 }
 
-static bool wants_no_call(const void *context, int32_t call)
-{
-    (void)context;
-    (void)call;
-    return false;
-}
-
-static void images_read(struct reading *r, const struct store_process *process)
-{
-    struct trace_event event;
-    struct stream *stream = stream_open(r->store, process->number, NULL);
-    if (stream && !process->forked && stream_next(stream, &event, NULL) > 0)
-        mapped_at_start(&event, file_add, r);
-    while (stream && stream_next_wanted(stream, &event, wants_no_call, NULL, NULL) > 0)
-        mapped_later(&event, module_add, r);
-    stream_close(stream);
-}
-
 void programs_read(struct programs *p, const char *run)
 {
     struct reading r = {p, store_open(run, STORE_READ, NULL)};
@@ -88,7 +70,7 @@ void programs_read(struct programs *p, const char *run)
     *p = (struct programs){0};
     if (r.store && store_processes(r.store, &process, &p->processes, NULL)) {
         for (size_t i = 0; i < p->processes; i++) {
-            images_read(&r, &process[i]);
+            mapped_of_process(r.store, &process[i], file_add, module_add, &r);
             if (process[i].exe && java_is_program(process[i].exe))
                 java_classes_read(&p->classes, r.store, process[i].number);
         }

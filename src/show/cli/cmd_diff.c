@@ -34,7 +34,8 @@ static const struct args_option rows[] = {
     {ARGS_LIST, 'n', "node", "NAME", "compare only this node (repeatable)", &options.nodes},
     {ARGS_LIST, 'k', "kind", "KIND", "compare only this kind of event (repeatable)", &options.kinds},
     {ARGS_LIST, 0, "ignore", "KIND|FIELD", "ignore a kind, or term, index, content or peer", &options.ignored},
-    {ARGS_STRING, 'w', "with", "BINARY", "repeat a run with another build of its program", &options.with},
+    {ARGS_STRING, 'w', "with", "BINARY", "repeat a run with another build of its program or of a shared library",
+     &options.with},
     {ARGS_FLAG, 0, "exit-code", NULL, "exit 1 if the runs differ (default)", &options.exit_code},
     {0},
 };

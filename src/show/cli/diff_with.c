@@ -12,8 +12,9 @@
 #include "cli/diff_runs.h"
 #include "diff/meaning.h"
 #include "program/go.h"
+#include "program/soname.h"
 #include "replay/frames.h"
-#include "replay/manifest.h"
+#include "replay/mapped.h"
 #include "replay/replay.h"
 #include "trace/names.h"
 #include "trace/numbers.h"
@@ -47,7 +48,10 @@ struct with {
     const char *base;     /* of its name */
     const char *node;     /* "" all */
     bool has_nodes; /* some process has a name from DRD_NODE */
-    bool is_go;
+    bool is_go, is_library;
+    char soname[NAME_MAX + 1];
+    struct words libraries; /* the recorded paths of the library */
+    const char **library;   /* by process: the one of these that it loaded, or NULL */
     char twin[PATH_MAX]; /* "": there is none */
     bool *wanted;
     size_t processes;     /* re-driven, */
@@ -116,12 +120,47 @@ static const char *only_program(const struct with *w)
     return name;
 }
 
-/* Processes that ran a program of this name; else, of a node that ran one only, that. */
-static bool choose(struct with *w, struct drd_error *e)
+struct library_search {
+    struct with *with;
+    size_t process;
+};
+
+/* The recorded file may be gone. Its name is then the only sign: "libraft.so.0.0.0" for "libraft.so.0". */
+static void library_see(void *context, const char *path, uint64_t base, const struct build_id *id)
 {
-    w->wanted = xcalloc(w->view.count, sizeof *w->wanted);
-    for (size_t i = 0; i < w->view.count; i++)
-        w->has_nodes |= is_started(&w->view.process[i]) && !store_process_is_helper(&w->view.process[i]);
+    const struct library_search *s = context;
+    struct with *w = s->with;
+    char soname[NAME_MAX + 1];
+    (void)id;
+    const char *file = text_base_name(path);
+    const bool has_name = text_starts(file, w->soname) && strchr(".", file[strlen(w->soname)]);
+    if (!base || *path != '/' || !(has_name || (soname_read(path, soname) && text_is(soname, w->soname))))
+        return;
+
+    size_t at = 0;
+    while (at < w->libraries.count && !text_is(w->libraries.word[at], path))
+        at++;
+    if (at == w->libraries.count)
+        words_add(&w->libraries, path);
+    w->library[s->process] = w->libraries.word[at];
+    w->wanted[s->process] = true;
+}
+
+static bool choose_by_library(struct with *w, struct drd_error *e)
+{
+    for (size_t i = 0; i < w->view.count; i++) {
+        const struct store_process *p = &w->view.process[i];
+        if (p->number && (!*w->node || text_is(p->node, w->node)))
+            mapped_of_process(w->view.store, p, library_see, library_see, &(struct library_search){w, i});
+    }
+    return w->libraries.count ||
+           error_set(e, DRD_EXIT_CANNOT, "%s loaded no library %s; if a program has it built in, give that program",
+                     *w->node ? w->node : "the run", w->soname);
+}
+
+/* Processes that ran a program of this name; else, of a node that ran one only, that. */
+static bool choose_by_program(struct with *w, struct drd_error *e)
+{
     const char *other = only_program(w);
     if (choose_by_name(w, w->base) || (other && choose_by_name(w, other)))
         return true;
@@ -133,16 +172,28 @@ static bool choose(struct with *w, struct drd_error *e)
         "the nodes of this run ran more than one program, and none is named %s: choose a node with RUN:NODE", w->base);
 }
 
+static bool choose(struct with *w, struct drd_error *e)
+{
+    w->wanted = xcalloc(w->view.count, sizeof *w->wanted);
+    w->library = xcalloc(w->view.count, sizeof *w->library);
+    for (size_t i = 0; i < w->view.count; i++)
+        w->has_nodes |= is_started(&w->view.process[i]) && !store_process_is_helper(&w->view.process[i]);
+    return w->is_library ? choose_by_library(w, e) : choose_by_program(w, e);
+}
+
 static bool check_binary(struct with *w, const char *binary, struct drd_error *e)
 {
     struct build_id id;
     if (!realpath(binary, w->binary))
         return error_set(e, DRD_EXIT_FATAL, "%s: %s", binary, strerror(errno));
     w->base = text_base_name(w->binary);
+    w->is_library = soname_read(w->binary, w->soname);
+    if (w->is_library)
+        return true;
     if (access(w->binary, X_OK))
         return error_set(e, DRD_EXIT_FATAL, "%s: %s", binary, strerror(errno));
     if (!build_id_read(w->binary, &id, e))
-        return error_wrap(e, "--with expects a program, not a script or a library");
+        return error_wrap(e, "--with expects a program, not a script");
     struct go_program *go = go_open(w->binary, 0);
     w->is_go = go != NULL;
     go_close(go);
@@ -187,6 +238,8 @@ static bool departs(void *context, const struct replay_file *file)
 {
     struct with *w = context;
     struct departure *d = &w->now;
+    if (file->process != d->process->number) /* Its parent has had a turn of its own. */
+        return false;
     made_forget(d);
     read_made(d, file);
     if (means_the_same(w, file)) {
@@ -232,7 +285,7 @@ static bool drive_one(struct with *w, size_t index, struct drd_error *e)
     bool *only = xcalloc(w->view.count, sizeof *only);
     only[index] = true;
     struct replay_options options = {
-        .wanted = only, .other_build = w->binary, .departs = departs, .notice = cmd_warn_line,
+        .wanted = only, .other_build = w->binary, .other_library = w->library[index], .departs = departs, .notice = cmd_warn_line,
         .context = w, .jobs = 1,
     };
     w->now = (struct departure){.process = &w->view.process[index]};
@@ -260,11 +313,25 @@ static bool drive_one(struct with *w, size_t index, struct drd_error *e)
     return followed;
 }
 
+/* A forked child runs the new build too, and a harness such as munit runs each test in one. */
+static void fork_inherit(struct with *w, size_t index)
+{
+    const struct store_process *p = &w->view.process[index];
+    const struct store_process *parent = store_process_find(w->view.process, w->view.count, p->parent);
+    if (!p->forked || !p->events || !parent || !w->wanted[parent - w->view.process])
+        return;
+    w->wanted[index] = true;
+    w->library[index] = w->library[parent - w->view.process];
+}
+
 static bool drive(struct with *w, struct drd_error *e)
 {
-    for (size_t i = 0; i < w->view.count; i++)
-        if (w->wanted[i] && !drive_one(w, i, e))
+    for (size_t i = 0; i < w->view.count; i++) {
+        fork_inherit(w, i);
+        const bool is_too_late = w->view.process[i].forked && w->first.process && w->first.time <= w->view.process[i].start;
+        if (w->wanted[i] && !is_too_late && !drive_one(w, i, e))
             return false;
+    }
     return true;
 }
 
@@ -455,13 +522,13 @@ static bool builds_compare(struct with *w, bool is_json, struct drd_error *e)
 {
     struct drd_error problem = {0};
     const bool is_simulated = store_fact(w->view.store, "seed", NULL, 0);
-    const bool lacks_twin = is_simulated && !twin_simulate(&w->view, w->wanted, w->binary, w->twin, &problem);
+    const bool lacks_twin = is_simulated && !twin_simulate(&w->view, w->wanted, &w->libraries, w->binary, w->twin, &problem);
     if (lacks_twin && w->is_go) {
         *e = problem;
         return false;
     }
     if (*w->twin && *w->node && w->has_nodes)
-        cmd_warn("in B, every node that runs the program of %s has the new build", w->node);
+        cmd_warn("in B, every node that %s of %s has the new build", w->is_library ? "loads the library" : "runs the program", w->node);
     if (*w->twin && (is_json || !w->is_go))
         drive(w, &problem);
     if (problem.exit_code)
@@ -501,6 +568,8 @@ int diff_with(struct cmd_context *c, const char *binary, const char *run, const 
     departure_fini(&w.first);
     departure_fini(&w.now);
     free(w.wanted);
+    free(w.library);
+    words_fini(&w.libraries);
     run_view_close(&w.view);
     return code;
 }

@@ -10,6 +10,7 @@
 #include "doc/fold.h"
 #include "report/diff_logs.h"
 #include "store/redact.h"
+#include "program/soname.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "views/step_fields.h"
@@ -232,12 +233,13 @@ static void twin_offer_print(const struct diff_screen *s, int side, FILE *out)
         return;
 
     const struct run_view *other = s->steps[!side].run;
-    bool is_started = false; /* --with cannot replace a library. */
+    char soname[NAME_MAX + 1];
+    bool is_started = false; /* --with cannot replace a script or a class. */
     for (size_t i = 0; i < other->count; i++)
         is_started |= text_is(other->process[i].exe ?: "", program);
     char word[PATH_MAX];
     char *verb = xasprintf("diff --with %s", text_shell_word(program, word, sizeof word));
-    if (is_started && access(program, X_OK) == 0)
+    if ((is_started && access(program, X_OK) == 0) || soname_read(program, soname))
         drd_command_print(s, "make a twin", verb, s->view->name[side].run, out);
     free(verb);
 }

@@ -24,7 +24,8 @@
 struct twin {
     const struct run_view *run;
     const bool *wanted;
-    struct words files; /* the programs of those processes */
+    struct words files; /* the programs of those processes, or the libraries */
+    bool is_library;
     const char *binary;
     char replaced[PATH_MAX]; /* for TWIN_REPLACED_FACT */
     struct shrink_origin origin;
@@ -74,7 +75,7 @@ static bool link_make(const struct twin *t, const char *path, struct drd_error *
 
 static bool program_replace(struct twin *t, struct program_file *f, struct drd_error *e)
 {
-    if (!store_fact(t->run->store, TWIN_REPLACED_FACT, t->replaced, sizeof t->replaced))
+    if (t->is_library || !store_fact(t->run->store, TWIN_REPLACED_FACT, t->replaced, sizeof t->replaced))
         text_copy(f->path, t->replaced, sizeof t->replaced);
     if (f->fd < 0)
         cmd_warn("the old build of %s is gone: A has its output and its stored facts, but cannot be replayed or probed",
@@ -107,7 +108,8 @@ static bool programs_replace(struct twin *t, struct drd_error *e)
     bool is_good = true;
     if (access(t->origin.directory, X_OK))
         relocation_find(&t->relocation, &t->origin);
-    files_list(t);
+    if (!t->is_library)
+        files_list(t);
     programs_read(&programs, t->run->path);
     programs_anchor(&programs, &(struct diagnosis){0}, &c);
     for (struct program_file *f = programs.file; is_good && f < programs.file + programs.count; f++)
@@ -124,7 +126,7 @@ static bool first_replace(const struct twin *t, struct drd_error *e)
 {
     char name[PATH_MAX];
     snprintf(name, sizeof name, SIMULATE_FIRST "%s", text_base_name(*t->origin.command));
-    return !t->wanted[0] || link_make(t, name, e);
+    return t->is_library || !t->wanted[0] || link_make(t, name, e);
 }
 
 static bool job_make(void *context, size_t job, struct again_job *out)
@@ -142,7 +144,8 @@ static bool twin_keep(const struct twin *t, const struct explore_outcome *o, con
                          o->done ? o->result.note : o->why);
 
     struct store *s = store_open(path, STORE_WRITE, e);
-    const bool is_noted = s && store_fact_set(s, TWIN_REPLACED_FACT, t->replaced, e);
+    const bool is_noted =
+        s && store_fact_set(s, t->is_library ? TWIN_LIBRARY_FACT : TWIN_REPLACED_FACT, t->replaced, e);
     store_close(s);
     return is_noted && typed_inherit(path, t->run->path, e) &&
            (!rename(path, t->path) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", t->path));
@@ -177,12 +180,21 @@ static bool twin_run(struct twin *t, struct drd_error *e)
     return again_run(&again, 1, e);
 }
 
-bool twin_simulate(const struct run_view *run, const bool *wanted, const char *binary, char out[PATH_MAX],
-                   struct drd_error *e)
+/* The command of a twin starts the old files again, and only one program can be replaced a second time. */
+static bool origin_check(const struct twin *t, struct drd_error *e)
 {
-    struct twin t = {.run = run, .wanted = wanted, .binary = binary, .path = out};
-    const bool is_made =
-        again_facts_read(&t.origin, run->path, e) && path_choose(&t, e) && programs_replace(&t, e) && twin_run(&t, e);
+    const bool has_replacement = store_fact(t->run->store, TWIN_LIBRARY_FACT, NULL, 0) ||
+                                 (t->is_library && store_fact(t->run->store, TWIN_REPLACED_FACT, NULL, 0));
+    return !has_replacement || error_set(e, DRD_EXIT_CANNOT, "the run is a twin itself; give the original run");
+}
+
+bool twin_simulate(const struct run_view *run, const bool *wanted, const struct words *libraries, const char *binary,
+                   char out[PATH_MAX], struct drd_error *e)
+{
+    struct twin t = {.run = run, .wanted = wanted, .is_library = libraries->count > 0, .binary = binary, .path = out};
+    words_add_all(&t.files, libraries->word);
+    const bool is_made = origin_check(&t, e) && again_facts_read(&t.origin, run->path, e) && path_choose(&t, e) &&
+                         programs_replace(&t, e) && twin_run(&t, e);
     if (!is_made)
         *out = '\0';
     if (*t.scratch)
