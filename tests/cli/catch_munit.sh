@@ -28,9 +28,13 @@ cc -g -o unit like_munit.c
 expect 1 "$drd" verify coin.verify
 
 failed_tests() { holds "[.failure.test, .failure.others[].test] | sort | join(\" \") == \"$1\""; }
-expect 1 "$drd" simulate -o several.drd -- ./unit vote bad
-expect 2 "$drd" explain --json several.drd
-failed_tests 'bad/ANameThatIsLongerThanItsWholeColumn bad/Crash bad/Silent vote/OnceMore vote/Size[size=5]'
+for column in 60 37; do
+    cc -g -DCOLUMN=$column -o unit like_munit.c
+    rm -f several.drd
+    expect 1 "$drd" simulate -o several.drd -- ./unit vote bad
+    expect 2 "$drd" explain --json several.drd
+    failed_tests 'bad/ANameThatIsLongerThanItsWholeColumn bad/Crash bad/Silent vote/OnceMore vote/Size[size=5]'
+done
 holds '.failure.event | startswith("unit#3@")' # the child, and not munit's copy of its words
 expect 2 "$drd" explain several.drd
 has '^error: vote/OnceMore failed' # and not the crash of another test

@@ -596,6 +596,13 @@ static bool was_vaguer(const struct conclusion *c, const struct verdict_fingerpr
     return c->failure.has_changed_words && !c->verdict.finding && !text_is(own->value, old->value);
 }
 
+/* Earlier releases knew only the parameters of a munit test, and may have taken munit's copy of its message. */
+static bool has_longer_name(const struct failure_item *own, const struct failure_item *old)
+{
+    return own && old && *old->test && strstr(own->test, old->test) && own->line == old->line &&
+           text_is(own->message, old->message);
+}
+
 void failed_tests_alias(struct conclusion *c, const struct conclusion *old)
 {
     struct verdict *v = &c->verdict;
@@ -606,7 +613,8 @@ void failed_tests_alias(struct conclusion *c, const struct conclusion *old)
     for (struct failed_test *t = v->other; t < v->other + v->others; t++) {
         for (const struct failed_test *o = was->other; o < was->other + was->others; o++) {
             const bool is_same_crash = *t->crash && text_is(t->event, o->event);
-            if (!is_same_crash && (!is_same_message(t->item, o->item) || t->is_further))
+            const bool is_same = is_same_message(t->item, o->item) || has_longer_name(t->item, o->item);
+            if (!is_same_crash && (!is_same || t->is_further))
                 continue;
             fingerprint_aliases_join(&t->fingerprint, t->aliases, &o->fingerprint, o->aliases);
             if (was_vaguer(c, &t->fingerprint, &o->fingerprint))

@@ -89,7 +89,9 @@ bool choose_same_test(const char *a, const char *b);
 /* Whoever speaks: a process, or one of those whose output a tool prints behind their names. */
 struct munit_lines {
     bool is_open;        /* A munit program has begun, and has not printed its totals. */
-    bool has_sure_label; /* `test` was padded to its column, and its result is still to come. */
+    bool has_sure_label; /* `test` is running, and was padded to the column. */
+    bool is_running;     /* `test` has no result yet. */
+    size_t column;       /* of the results; 0: not seen yet */
     char name[256];
     char test[256]; /* with its parameters */
 };

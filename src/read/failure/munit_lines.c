@@ -11,10 +11,11 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "util/text.h"
 
-#define NAME_COLUMNS 37
+#define USUAL_COLUMN 37 /* of the results; a project may widen it */
 #define INDENT "  "
 
 static const struct {
@@ -37,37 +38,48 @@ static const char *result_find(const char *line, unsigned *action)
     return NULL;
 }
 
-/* The length of the name or the parameters at the start of `head`; 0 if the test has printed this text. */
-static size_t label_length(const char *head, size_t length)
+/* The name of a test, or its parameters. */
+struct label {
+    const char *at; /* NULL: the test has printed this line */
+    size_t length;
+    size_t column; /* at which its padding ends; 0: it has none */
+    bool has_parameters;
+};
+
+/* `head` is the line up to its result, if it has one. */
+static struct label label_find(const struct munit_lines *u, const char *head, size_t length)
 {
-    const bool has_parameters = text_starts(head, INDENT) && head[strlen(INDENT)] != ' ';
-    const size_t start = has_parameters ? strlen(INDENT) : 0;
-    const char *gap = memmem(head + start, length - start, INDENT, strlen(INDENT));
-    const size_t label = gap ? (size_t)(gap - head) : length - (length > start && head[length - 1] == ' ');
-    const size_t end = label + strspn(head + label, " ");
-    if (gap && end != NAME_COLUMNS)
-        return 0;
-    const bool is_label = has_parameters ? memchr(head, '=', label) != NULL : gap || !memchr(head, ' ', label);
-    return is_label ? label : 0;
+    const bool is_indented = length > strlen(INDENT) && text_starts(head, INDENT);
+    const char *at = is_indented ? head + strlen(INDENT) : head;
+    const char *end = head + length;
+    if (at == end || *at == ' ')
+        return (struct label){0};
+
+    const char *gap = memmem(at, (size_t)(end - at), INDENT, strlen(INDENT));
+    const char *after = gap ?: end - (end[-1] == ' ');
+    const struct label label = {at, (size_t)(after - at), gap ? (size_t)(gap - head) + strspn(gap, " ") : 0,
+                                is_indented};
+    const bool is_aligned = u->column ? label.column == u->column : label.column >= USUAL_COLUMN;
+    if (gap && !is_aligned && label.column != length)
+        return (struct label){0};
+    const bool has_shape = is_indented ? memchr(at, '=', label.length) != NULL : gap || !memchr(at, ' ', label.length);
+    return has_shape ? label : (struct label){0};
 }
 
 /* False: the line does not start with a label. */
 static bool label_read(struct munit_lines *u, const char *line, size_t length)
 {
-    const size_t label = length > strlen(INDENT) || *line != ' ' ? label_length(line, length) : 0;
-    if (!label)
+    const struct label label = label_find(u, line, length);
+    if (!label.at || (u->has_sure_label && !label.column)) /* The test may have printed one word. */
         return false;
 
-    const bool has_parameters = *line == ' ';
-    const bool is_padded = length >= NAME_COLUMNS && line[NAME_COLUMNS - 1] == ' ';
-    if (u->has_sure_label && !is_padded) /* The test has printed one word. */
-        return false;
-    u->has_sure_label = is_padded;
-    if (has_parameters) {
-        const int shown = (int)(label - strlen(INDENT));
-        snprintf(u->test, sizeof u->test, "%.150s[%.*s]", u->name, shown < 100 ? shown : 100, line + strlen(INDENT));
+    u->has_sure_label = label.column > 0;
+    if (label.column == length)
+        u->column = length;
+    if (label.has_parameters) {
+        snprintf(u->test, sizeof u->test, "%.150s[%.*s]", u->name, (int)MIN(label.length, 100), label.at);
     } else {
-        found_text(u->name, sizeof u->name, line, label);
+        found_text(u->name, sizeof u->name, label.at, label.length);
         text_copy(u->name, u->test, sizeof u->test);
     }
     return true;
@@ -91,8 +103,9 @@ unsigned munit_line_read(struct munit_lines *u, int output, const char *line, st
     const char *result = result_find(line, &action);
     const size_t head = result ? (size_t)(result - line) : strlen(line);
     const bool has_label = (output == 1 || result) && label_read(u, line, head);
-    if (!*u->test || (!has_label && !result))
+    if (!has_label && !(result && u->is_running))
         return 0;
+    u->is_running = !result;
     u->has_sure_label = u->has_sure_label && !result;
     *m = (struct match){.test = {u->test, strlen(u->test)}};
     return action;

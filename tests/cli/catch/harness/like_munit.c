@@ -12,6 +12,10 @@
     if (!(condition))                                                                                                  \
     exit(fprintf(stderr, "Error: %s:%d: assertion failed: %s\n", __FILE__, __LINE__, #condition) > 0)
 
+#ifndef COLUMN
+#define COLUMN 37
+#endif
+
 enum { OK, FAIL, SKIP };
 
 static void passes(int size)
@@ -107,11 +111,11 @@ static void child_run(const struct test *t, int size)
 
 static void test_run(const struct test *t, int size)
 {
-    printf("%-37s%s", t->name, *t->size ? "\n" : "");
+    printf("%-*s%s", COLUMN, t->name, *t->size ? "\n" : "");
     if (!*t->size)
         child_run(t, 0);
     for (int i = 0; *t->size && i < (size ? 1 : 2); i++) {
-        printf("  size=%-30d", size ? size : t->size[i]);
+        printf("  size=%-*d", COLUMN - (int)strlen("  size="), size ? size : t->size[i]);
         child_run(t, size ? size : t->size[i]);
     }
 }
