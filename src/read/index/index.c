@@ -648,17 +648,28 @@ static uint64_t events_total(struct store *s)
     return total;
 }
 
-static void drops_read(struct index *x, struct store *s)
+static struct map drops_read(struct store *s)
 {
+    struct map drops = {0};
     struct plan plan = {0};
     char *text = store_fact_text(s, "plan");
     const bool is_read = plan_read(&plan, text, &(struct drd_error){0});
     for (size_t i = 0; is_read && i < plan.count; i++) {
         if (plan.step[i].kind == PLAN_DROP)
-            map_put(&x->drops, map_pair_key(plan.step[i].process, plan.step[i].event), x);
+            map_put(&drops, map_pair_key(plan.step[i].process, plan.step[i].event), s);
     }
     plan_fini(&plan);
     free(text);
+    return drops;
+}
+
+/* Earlier releases made wrong rows only after a drop, so all other runs keep their index. */
+static const char *version_of(struct store *s)
+{
+    struct map drops = store_has(s, STORE_STREAMS) ? drops_read(s) : (struct map){0};
+    const bool has_drops = drops.count > 0;
+    map_fini(&drops);
+    return has_drops ? INDEX_VERSION " drops" : INDEX_VERSION;
 }
 
 static bool index_run(struct store *s, struct index *x, void (*progress)(void *context, uint64_t done, uint64_t total),
@@ -666,7 +677,7 @@ static bool index_run(struct store *s, struct index *x, void (*progress)(void *c
 {
     const uint64_t step = 1 << 16;
     x->run = s;
-    drops_read(x, s);
+    x->drops = drops_read(s);
     walk_attach_traffic(x->walk, s);
     struct timeline *t = timeline_open(s, e);
     struct trace_event event;
@@ -694,7 +705,7 @@ bool protocol_index(struct store *s, void (*progress)(void *context, uint64_t do
                 store_fact_set(s, PLAIN_TEXT_SEEN_FACT, x->has_tls ? "1" : "0", e);
     const struct source_hint hint = x ? x->hint : (struct source_hint){0};
     index_destroy(x);
-    if (good && store_fact_set(s, "index_version", INDEX_VERSION, e))
+    if (good && store_fact_set(s, "index_version", version_of(s), e))
         return store_commit(s, e) && (!sources_derive(s, &hint) || protocol_index(s, progress, context, e));
     sqlite3_exec(store_database(s), "ROLLBACK", NULL, NULL, NULL);
     return false;
@@ -703,7 +714,7 @@ bool protocol_index(struct store *s, void (*progress)(void *context, uint64_t do
 bool protocol_is_indexed(struct store *s)
 {
     char version[16];
-    return store_fact(s, "index_version", version, sizeof version) && !strcmp(version, INDEX_VERSION);
+    return store_fact(s, "index_version", version, sizeof version) && !strcmp(version, version_of(s));
 }
 
 void protocol_index_kept(const char *path)

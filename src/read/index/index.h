@@ -8,7 +8,7 @@
 #include "protocol/walk.h"
 
 /* Raised when the rows of an older index would be wrong or incomplete: they are made again. */
-#define INDEX_VERSION "8"
+#define INDEX_VERSION "7"
 
 struct index;
 struct index *index_create(sqlite3 *db, enum index_place place, struct drd_error *e); /* drops and makes the tables */
