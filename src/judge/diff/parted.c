@@ -75,9 +75,12 @@ static bool have_one_place(const struct diff *d, const struct diff_event *a, con
            diff_term_label(d, 0, a->term) == diff_term_label(d, 1, b->term);
 }
 
-/* Entries often hold a timestamp or a request id that their text does not show. */
+/* Entries often hold a timestamp or a request id that their text does not show. Twins have the same ids, so the end
+ * of a long command counts for them. */
 static bool reads_the_same(const struct diff *d, const struct diff_event *a, const struct diff_event *b)
 {
+    if (d->options.are_twins && diff_text_is_cut(d->run[0], a))
+        return false;
     return have_one_place(d, a, b) && a->text && !strcmp(diff_run_text(d->run[0], a), diff_run_text(d->run[1], b));
 }
 
