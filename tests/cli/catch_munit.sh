@@ -33,7 +33,7 @@ for column in 60 37; do
     rm -f several.drd
     expect 1 "$drd" simulate -o several.drd -- ./unit vote bad
     expect 2 "$drd" explain --json several.drd
-    failed_tests 'bad/ANameThatIsLongerThanItsWholeColumn bad/Crash bad/Silent vote/OnceMore vote/Size[size=5]'
+    failed_tests 'bad/ANameThatIsLongerThanItsWholeColumn bad/Crash bad/Silent vote/OnceMore vote/Size size=5'
 done
 holds '.failure.event | startswith("unit#3@")' # the child, and not munit's copy of its words
 expect 2 "$drd" explain several.drd

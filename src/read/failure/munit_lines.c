@@ -5,7 +5,7 @@
  *       n=3                                [ OK    ] [ 0.00001 / 0.00001 CPU ]
  *       n=5                                [ FAIL  ]
  *
- * The last test is called "log/Truncate[n=5]". A long name has no blank after it. What a test prints comes between its
+ * The last test is called "log/Truncate n=5". A long name has no blank after it. What a test prints comes between its
  * name and its result, and a test that hangs leaves only its name. */
 #include "failure/internal.h"
 
@@ -77,7 +77,7 @@ static bool label_read(struct munit_lines *u, const char *line, size_t length)
     if (label.column == length)
         u->column = length;
     if (label.has_parameters) {
-        snprintf(u->test, sizeof u->test, "%.150s[%.*s]", u->name, (int)MIN(label.length, 100), label.at);
+        snprintf(u->test, sizeof u->test, "%.150s %.*s", u->name, (int)MIN(label.length, 100), label.at);
     } else {
         found_text(u->name, sizeof u->name, label.at, label.length);
         text_copy(u->name, u->test, sizeof u->test);

@@ -104,13 +104,13 @@ static void test_add(struct build *b, const struct program *p, const char *name)
     p->harness->select(t, p->arguments, &p->names);
 }
 
-/* A failed test of munit may have its parameters after its name: "log/Truncate[n=5]". */
+/* A failed test of munit may have its parameters after its name: "log/Truncate n=5". */
 static bool is_test_wanted(const struct build *b, const char *suite, const char *name)
 {
     bool is_wanted = build_wants_dotted(b, name) || build_wants(b, suite, name);
     for (size_t i = 0; i < b->failed.count; i++) {
         const struct failed_test *t = &b->failed.test[i];
-        if (text_starts(t->name, name) && t->name[strlen(name)] == '[' && failed_is_of_suite(t, suite)) {
+        if (text_starts(t->name, name) && t->name[strlen(name)] == ' ' && failed_is_of_suite(t, suite)) {
             build_mark(b, i, true);
             is_wanted = true;
         }
