@@ -21,6 +21,7 @@ COMMON = {
 
 # The text by which a script shows that it uses a group of tests/lib/packages.sh, or a target that is not one program.
 SIGNS = {
+    "automake": r"\bautoreconf\b",
     "browser": r"chromedriver",
     "busybox": r"busybox",
     "cargo": r"command -v cargo|\bcargo (build|test|run)",
