@@ -10,6 +10,7 @@
 #include "results/encoding.h"
 #include "results/lines.h"
 #include "results/match.h"
+#include "results/munit_lines.h"
 
 #define SIGNALLED 128      /* and the signal: how a shell says that a command was killed */
 #define SLACK_NS 20000000u /* time stamps of two streams may be apart this far */
@@ -85,15 +86,6 @@ int choose_compare(const void *one, const void *other); /* of struct said_failur
 #define MARKS 9
 
 /* Whoever speaks: a process, or one of those whose output a tool prints behind their names. */
-struct munit_lines {
-    bool is_open;        /* A munit program has begun, and has not printed its totals. */
-    bool has_sure_label; /* `test` is running, and was padded to the column. */
-    bool is_running;     /* `test` has no result yet. */
-    size_t column;       /* of the results; 0: not seen yet */
-    char name[256];
-    char test[256]; /* with its parameters */
-};
-
 struct voice {
     char name[64]; /* "": the process itself */
     uint64_t used;
@@ -223,9 +215,6 @@ struct said {
 struct voice *said_voice(struct said *w, const char *name);
 /* `whole`: the line with what a collector of logs put in front; `line` itself where there is nothing. */
 void said_line(struct said *w, struct voice *v, int output, const char *line, const char *whole);
-
-/* munit_lines.c: returns the line's enum grammar_action, or 0 if munit has not printed the line. */
-unsigned munit_line_read(struct munit_lines *u, int output, const char *line, struct match *m);
 
 /* told.c: a test that failed, as a report tells it. */
 void told_take(struct said *w, const struct report_case *c);

@@ -585,11 +585,21 @@ static void read_plain(struct said *w, struct voice *v, int output, const char *
 /* A line without a result may also have what a test has printed, so the other readers get it too. */
 static bool read_munit(struct said *w, struct voice *v, int output, const char *line)
 {
-    struct match m;
-    const unsigned action = w->words.is_old ? 0 : munit_line_read(&v->munit, output, line, &m);
-    if (action)
-        act(w, v, &(struct grammar_row){.pattern = "", .action = action | DO_NEW}, &m);
-    return action && (action != DO_START || (!strchr(line, ' ') && !*v->test));
+    struct match_pairs pairs;
+    if (w->words.is_old)
+        return false;
+    match_pairs_of(line, &pairs);
+    const struct test_line l = munit_line_read(&v->munit, line, &pairs, output == 1);
+    if (l.kind == LINE_OTHER)
+        return false;
+
+    unsigned action = DO_LEAVE;
+    if (l.kind == LINE_BEGINS)
+        action = DO_START;
+    else if (l.kind == LINE_ENDS)
+        action = l.ending == TEST_FAILED ? DO_RUN | DO_FAIL : DO_PASS;
+    act(w, v, &(struct grammar_row){.pattern = "", .action = action | DO_NEW}, &(struct match){.test = l.title});
+    return l.kind != LINE_BEGINS || (!strchr(line, ' ') && !*v->test);
 }
 
 void said_line(struct said *w, struct voice *v, int output, const char *line, const char *whole)

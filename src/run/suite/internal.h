@@ -2,6 +2,7 @@
 #ifndef DRD_SUITE_INTERNAL_H
 #define DRD_SUITE_INTERNAL_H
 
+#include "results/munit_lines.h"
 #include "suite/suite.h"
 #include "trace/reader.h"
 
@@ -11,8 +12,7 @@ struct harness {
     size_t tests;
     char *first_line; /* in that format; may be NULL */
     uint64_t first_event;
-    bool is_open;  /* The runner has announced itself. */
-    char *heading; /* munit: the name above the lines of a test's parameters; may be NULL */
+    bool is_open; /* The runner has announced itself. */
 };
 
 /* One of the characters that pytest prints for the tests. */
@@ -24,6 +24,7 @@ struct progress_mark {
 struct suite_process {
     uint32_t number;
     struct harness harness[RESULTS_RUNNERS];
+    struct munit_lines munit;
     struct progress_mark *mark;
     size_t marks;
     char *pytest_test;        /* from its environment; may be NULL */

@@ -72,7 +72,6 @@ void harness_fini(struct harness *h)
         last_drop(h);
     free((void *)h->test);
     free(h->first_line);
-    free(h->heading);
     *h = (struct harness){0};
 }
 
@@ -185,31 +184,18 @@ static void pytest_see(struct suite_process *p, const struct test_line *l, const
     }
 }
 
-/* The next line that is not indented begins with a test's name. The test's parameters follow on indented lines. */
-static void munit_begin(struct suite_process *p, const char *line, struct suite_moment first)
+/* A name without a result was the heading of a test's parameters. */
+static void munit_see(struct suite_process *p, const struct test_line *l, struct suite_moment first,
+                      struct suite_moment last)
 {
     struct harness *h = &p->harness[BY_MUNIT];
-    const struct suite_test *running = last_running(h);
-    const size_t indent = strspn(line, " ");
-    const bool has_parameters = indent == 2 && memchr(line + indent, '=', strcspn(line + indent, " "));
-    const bool is_below_heading = running && h->heading && text_is(running->name, h->heading);
-    if (has_parameters && is_below_heading)
-        last_drop(h);
-    else if (running || (indent && !has_parameters))
+    if (!l->title.at)
         return;
-
-    if (!has_parameters) {
-        const struct match_text name = {line, strcspn(line, " [")};
-        free(h->heading);
-        h->heading = line[name.length] ? NULL : xstrdup(line);
-        harness_add(h, p->number, name, first);
-    } else if (h->heading) {
-        const char *end = strstr(line + indent, "  ") ?: strstr(line, "[ ") ?: line + strlen(line);
-        end -= end[-1] == ' ';
-        char *name = xasprintf("%s %.*s", h->heading, (int)(end - line - indent), line + indent);
-        harness_add(h, p->number, (struct match_text){name, strlen(name)}, first);
-        free(name);
-    }
+    if (last_running(h) && !has_name(last_running(h), l->title))
+        last_drop(h);
+    struct suite_test *t = last_running(h) ?: harness_add(h, p->number, l->title, first);
+    if (l->kind == LINE_ENDS)
+        test_end(t, l->ending, last);
 }
 
 static void harness_see(struct suite_process *p, enum results_runner runner, const struct test_line *l,
@@ -236,14 +222,15 @@ void printed_line_see(struct suite_process *p, const char *line, bool is_on_stdo
         if (!is_possible || !(is_on_stdout || runners[i] == BY_GOOGLETEST)) /* cmocka uses both outputs. */
             continue;
 
-        const struct test_line l = results_test_line(runners[i], line, &pairs);
+        const struct test_line l = runners[i] == BY_MUNIT ? munit_line_read(&p->munit, line, &pairs, is_on_stdout)
+                                                          : results_test_line(runners[i], line, &pairs);
         if (l.kind != LINE_OTHER && !h->first_line) {
             h->first_line = xstrdup(line);
             h->first_event = last.event;
         }
-        if (runners[i] == BY_MUNIT && h->is_open && l.kind != LINE_CLOSES)
-            munit_begin(p, line, first);
-        if (runners[i] != BY_PYTEST) {
+        if (runners[i] == BY_MUNIT) {
+            munit_see(p, &l, first, last);
+        } else if (runners[i] != BY_PYTEST) {
             harness_see(p, runners[i], &l, last);
         } else if (h->first_line) {
             const struct test_line verbose = results_test_line(BY_PYTEST_V, line, &pairs);

@@ -57,9 +57,13 @@ static void googletest_repeats_its_failures_in_a_summary(void **state)
 static void munit_has_parameters_long_names_and_output(void **state)
 {
     (void)state;
-    assert_string_equal(tests_of(MUNIT "log/sized\n  n=3, lost=0      [ OK    ] [ 0.1 / 0.1 CPU ]\n"
-                                       "             Total: [ 0.2 / 0.2 CPU ]\n  n=5, lost=0[ ERROR ]\n"
-                                       "log/long[ SKIP  ]\nlog/loud     some output\nmore\n[ FAIL  ]\nlog/hangs"),
+    assert_string_equal(tests_of(MUNIT "log/sized                            \n"
+                                       "  n=3, lost=0                        [ OK    ] [ 0.1 / 0.1 CPU ]\n"
+                                       "                              Total: [ 0.2 / 0.2 CPU ]\n"
+                                       "  n=5, lost=0[ ERROR ]\n"
+                                       "log/long[ SKIP  ]\n"
+                                       "log/loud                             some output\nmore\n[ FAIL  ]\n"
+                                       "log/hangs"),
                         "log/sized n=3, lost=0 P 3-3;log/sized n=5, lost=0 F 5-5;log/long S 6-6;log/loud F 7-9;"
                         "log/hangs - 10-0;");
 }
