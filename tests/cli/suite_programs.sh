@@ -42,6 +42,10 @@ for harness in cmocka munit nuraft; do
     sed '/^[A-Z]\{4,\} /,$d' out >screen
     grep -q 'diverges' screen && ! grep -q 'test is.*unnoticed' screen || wrong "$harness: not the failed test's violation"
 done
+# munit's abort is the failed check, and no second failure.
+expect 1 "$drd" simulate -o aborted.drd -- ./tests munit three fails
+expect 1 "$drd" triage aborted.drd
+says '1 run, 1 failure'
 explains 0 1 '.outcome == "failed"' ./tests cmocka three unnoticed
 expect 1 "$drd" explain run.drd
 says 'The test is "unnoticed", which passed'

@@ -1,5 +1,6 @@
 #include "conclude/failed_tests.h"
 
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -377,11 +378,27 @@ static void unreadable_add(struct conclusion *c, const struct conclusion_run *ru
     }
 }
 
-static void crashes_add(struct conclusion *c, const struct conclusion_run *run)
+/* munit aborts the child of a test at its first failed check, so the failed test stands for that abort. */
+static bool has_aborted_at_check(const struct conclusion *c, const struct conclusion_run *run,
+                                 const struct store_process *p)
+{
+    const int status = c->failure.endings.status[p - run->process];
+    if (!WIFSIGNALED(status) || WTERMSIG(status) != SIGABRT)
+        return false;
+    for (const struct failure_item *item = c->failure.item; item < c->failure.item + c->failure.items; item++) {
+        if (item->process == p->number && item->kind == FAILURE_ASSERTION && item->is_in_test_fork)
+            return true;
+    }
+    return false;
+}
+
+static void crashes_add(struct conclusion *c, const struct conclusion_run *run, bool do_tests_count)
 {
     struct failed_test other;
     const struct crashes all = crash_others(c, run);
     for (size_t i = 0; i < all.count; i++) {
+        if (do_tests_count && has_aborted_at_check(c, run, all.process[i]))
+            continue;
         if (crash_name(c, run, all.process[i], &other))
             other_add(&c->verdict, &other);
     }
@@ -555,7 +572,7 @@ void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *ru
     violations_add(c, run, &explained);
     promise_separate(c, run);
     unreadable_add(c, run);
-    crashes_add(c, run);
+    crashes_add(c, run, do_tests_count);
     if (do_tests_count)
         command_failures_add(c, run, test, explained);
     possible_violations_add(c, run);

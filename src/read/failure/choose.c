@@ -203,6 +203,7 @@ static void originals_name(struct said_failure *found, size_t count, const struc
             if (!is_alike || *f->item.test || !f->weight || parent_of(n, f->item.process) != copy->item.process)
                 continue;
             text_copy(copy->item.test, f->item.test, sizeof f->item.test);
+            f->item.is_in_test_fork = true;
             f->weight = copy->weight;
             copy->weight = 0;
         }

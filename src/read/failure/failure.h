@@ -81,6 +81,7 @@ struct failure_item {
     uint32_t mark;           /* of its line, as source/check_mark.h sets it; 0: none */
     uint32_t former_mark;    /* as earlier releases made it, if that differs; else 0 */
     bool has_test_by_thread; /* `test` is only the name of a Rust thread: no runner has reported it. */
+    bool is_in_test_fork;    /* munit has forked `process` for this test alone. */
     struct failure_stack stack;
     struct statement_mark statement; /* at its line, as source/check_mark.h sets it */
 };

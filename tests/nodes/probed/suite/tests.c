@@ -58,22 +58,35 @@ static int cmocka_main(char **name, int count)
     return cmocka_run_group_tests(tests, NULL, NULL) != 0;
 }
 
+/* The child's error goes to a file, of which munit prints a copy. */
+static void munit_child_run(const char *name, FILE *errors)
+{
+    if (test_run(name))
+        _exit(0);
+    dup2(fileno(errors), STDERR_FILENO);
+    fprintf(stderr, "Error: tests.c:%d: assertion failed: test_run(name)\n", __LINE__);
+    abort();
+}
+
 static bool munit_run(const char *name)
 {
     int status = 0;
+    char error[100] = "";
+    FILE *errors = tmpfile();
     if (!strcmp(name, "five"))
         printf("%-37s\n%-37s", "raft/sized", "  nodes=5, log=0");
     else
         printf("raft/%-32s", name);
     fflush(stdout);
     if (!fork())
-        _exit(!test_run(name));
+        munit_child_run(name, errors);
     wait(&status);
-    puts(status ? "[ FAIL  ]" : "[ OK    ] [ 0.00100000 / 0.00100000 CPU ]");
-    if (status) {
-        fflush(stdout);
-        fprintf(stderr, "Error: tests.c:%d: assertion failed: test_run(name)\n", __LINE__);
-    }
+    puts(status ? "[ ERROR ]" : "[ OK    ] [ 0.00100000 / 0.00100000 CPU ]");
+    fflush(stdout);
+    rewind(errors);
+    if (fgets(error, sizeof error, errors))
+        fprintf(stderr, "%sError: child killed by signal 6\n", error);
+    fclose(errors);
     return !status;
 }
 
