@@ -310,6 +310,9 @@ static long steps_back(const char *reference)
 static bool resolve_latest(const char *reference, long back, const struct refs_entry *all, size_t count,
                            char path[PATH_MAX], struct drd_error *e)
 {
+    if (!count && passed_latest(path))
+        return error_set(e, DRD_EXIT_FATAL, "no such run: %s (only a run that passed was kept; name it as " PASSED_NAME ")",
+                         reference);
     if (!count)
         return error_set(e, DRD_EXIT_FATAL, "no such run: %s (no run was recorded here; 'drd record -- COMMAND' makes one)",
                          reference);

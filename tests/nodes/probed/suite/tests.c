@@ -34,7 +34,7 @@ static void cluster_run(int size, int term, int last_command)
 /* Returns whether the test passes. A name may end with a number. */
 static bool test_run(const char *name)
 {
-    if (!strncmp(name, "three", 5) || !strncmp(name, "fails", 5))
+    if (strstr(name, "three") || strstr(name, "conflict") || !strncmp(name, "fails", 5))
         cluster_run(3, 3, 7);
     else if (!strcmp(name, "five"))
         cluster_run(5, 1, 7);
