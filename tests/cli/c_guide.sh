@@ -2,6 +2,7 @@
 # The commands of docs/c.md print what the page shows, and its job is red for a violation in a test that passes.
 #   c_guide.sh BUILD SCRATCH
 # long: it records a suite four times, and searches it
+# needs: git
 here=$(cd "$(dirname "$0")" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$here/lib.sh"

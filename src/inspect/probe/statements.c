@@ -686,8 +686,8 @@ bool action_report(struct action *a, const struct statement *s, void *context)
         action_vote_clear(a, second);
     if (s->word == WORD_truncate)
         action_truncate(a, first);
-    /* An inner store may have accepted some of them, and a retry of those shows nothing. But a sampled log is the one in
-     * memory, which has the entries before the storage does. */
+    /* An inner store may have accepted some of them, and a retry of those shows nothing. But a sampled log is the one
+     * in memory, which has the entries before the storage does. */
     if (s->word == WORD_refused)
         range_report(a, RAFT_FACT_REFUSED, a->nodes->now->calls ? first : MAX(first, last_known(a->life) + 1), second);
     if (s->word == WORD_lacks)

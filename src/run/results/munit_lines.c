@@ -66,11 +66,11 @@ struct test_line munit_line_read(struct munit_lines *u, const char *line, const 
     }
     const char *result = l.kind == LINE_ENDS ? strstr(line, "[ ") : NULL;
     if (!u->is_open || !(is_on_stdout || result))
-        return (struct test_line){LINE_OTHER};
+        return (struct test_line){.kind = LINE_OTHER};
 
     const bool has_label = label_read(u, line, result ? (size_t)(result - line) : strlen(line));
     if (!has_label && !(result && u->is_running))
-        return (struct test_line){LINE_OTHER};
+        return (struct test_line){.kind = LINE_OTHER};
     u->is_running = !result;
     l.kind = result ? LINE_ENDS : LINE_BEGINS;
     l.title = (struct match_text){u->test, strlen(u->test)};

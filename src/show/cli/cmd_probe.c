@@ -257,8 +257,7 @@ static bool file_print(struct cmd_context *c)
             text || error_set(&c->error, DRD_EXIT_NOTHING, "this run uses no probe file; --guess prints a guessed one");
         if (text) {
             fputs(text, stdout);
-            fprintf(stderr, "drd: this run uses %s\n",
-                    probed_is_guessed(v.store) ? "DRD's guess" : name);
+            fprintf(stderr, "drd: this run uses %s\n", probed_is_guessed(v.store) ? "DRD's guess" : name);
         }
         free(text);
         free(name);
