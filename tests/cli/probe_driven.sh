@@ -25,6 +25,7 @@ explains "$clean and .checked.compared == 12" wraps
 explains '.verdict.status == "violated" and .verdict.index == 3' differs
 explains "$excused" sets
 explains "$excused" cuts
+explains "$accused" stores
 explains "$accused" calls
 explains "$clean" fails
 explains '.cause.class == "T10"' drops

@@ -11,6 +11,7 @@
 #include "program/scopes.h"
 #include "trace/operand.h"
 #include "tracer/queue.h"
+#include "tracer/tracer_stack.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -34,13 +35,14 @@ struct stop {
 };
 
 struct test_writes {
-    char subject[PATH_MAX]; /* the file that declares the node's type; "" if that is not known */
+    char subject[PATH_MAX]; /* the file that declares the node's type; "" if the node is a set of globals */
     bool has_begun;
     struct test_function *function;
     size_t functions;
     struct stop **stop;
     size_t stops;
-    struct map threads; /* whose stacks were searched */
+    struct map threads;        /* whose stacks were searched */
+    struct unwinder *unwinder; /* made at its first use */
 
     struct life *written; /* by the store that is being executed; else NULL */
     const struct stop *store;
@@ -60,6 +62,7 @@ void test_writes_destroy(struct test_writes *w)
     free(w->stop);
     free(w->function);
     map_fini(&w->threads);
+    unwinder_destroy(w->unwinder);
     free(w);
 }
 
@@ -159,7 +162,8 @@ static void entries_add(struct test_writes *w, struct hit *h, const struct life 
         path_complete(&l->type->die, scopes_declaration_file(&l->type->die), w->subject);
     w->has_begun = true;
     w->function = xcalloc(count + 1, sizeof *w->function);
-    for (size_t i = 0; i < count; i++) {
+    /* Without a subject, the Raft's own code may be in a folder of tests too. */
+    for (size_t i = 0; *w->subject && i < count; i++) {
         struct test_function *f = &w->function[w->functions];
         const uint64_t entry = function_get(h->program, i, w->subject, f);
         if (!entry)
@@ -169,12 +173,21 @@ static void entries_add(struct test_writes *w, struct hit *h, const struct life 
     }
 }
 
-static void function_at_watch(struct test_writes *w, struct hit *h, uint64_t address)
+/* May return NULL. */
+static struct test_function *function_at(const struct test_writes *w, uint64_t address)
 {
     for (struct test_function *f = w->function; f < w->function + w->functions; f++) {
-        if (!f->is_watched && dwarf_haspc(&f->die, address - f->object->base) > 0)
-            function_watch(w, h, f);
+        if (dwarf_haspc(&f->die, address - f->object->base) > 0)
+            return f;
     }
+    return NULL;
+}
+
+static void function_at_watch(struct test_writes *w, struct hit *h, uint64_t address)
+{
+    struct test_function *f = function_at(w, address);
+    if (f)
+        function_watch(w, h, f);
 }
 
 /* Any word of the stack may be a return address. A wrong one only adds stops. */
@@ -195,6 +208,24 @@ static void running_watch(struct test_writes *w, struct hit *h)
 
 /* ---- hits ---- */
 
+/* Whether the project's other code has called the test's code. */
+static bool is_in_callback(struct test_writes *w, const struct hit *h)
+{
+    struct stack_trace trace = {0};
+    w->unwinder = w->unwinder ?: tracer_unwinder(h->machine.tracer);
+    if (w->unwinder)
+        unwinder_trace(w->unwinder, tracer_memory(h->machine.tracer), h->machine.stop->registers.value, &trace);
+
+    for (size_t i = 1; i < trace.depth; i++) {
+        const struct stack_frame *frame;
+        const size_t count = unwinder_name(w->unwinder, &(struct stack_trace){{trace.pc[i]}, .depth = 1}, &frame);
+        const bool is_of_project = count && frame[count - 1].owner == CODE_PROJECT && frame[count - 1].frame.line;
+        if (is_of_project && !function_at(w, trace.pc[i]))
+            return true;
+    }
+    return false;
+}
+
 /* Without `address`, any node of the process will do. A node that has no sample yet is still being set up or loaded. */
 static struct life *life_at(const struct nodes *n, const struct hit *h, const uint64_t *address)
 {
@@ -208,7 +239,9 @@ static struct life *life_at(const struct nodes *n, const struct hit *h, const ui
         any = l;
     }
     /* A log lies outside its node. An automatic sample reads all nodes, so it need not know whose log that is. */
-    return any && n->now->calls && call_samples_have_read(n, *address) ? any : NULL;
+    if (!any || !n->now->calls || !call_samples_have_read(n, *address))
+        return NULL;
+    return is_in_callback(n->now->test_writes, h) ? NULL : any; /* A test may provide the storage. */
 }
 
 /* Returns whether the sample shows a change. */

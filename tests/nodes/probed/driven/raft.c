@@ -80,6 +80,11 @@ void raft_append_fail(struct raft *r, int index, int status)
     appendFollowerCb(&(struct raft_io_append){&request}, status);
 }
 
+void raft_log_cut(struct raft *r, void (*store_cut)(struct raft_trail *))
+{
+    store_cut(&r->trail);
+}
+
 int raft_step(struct raft *r, struct raft_event *event, struct raft_update *update)
 {
     r->update = update;

@@ -64,6 +64,8 @@ struct raft {
 void raft_init(struct raft *r, int id);
 int raft_step(struct raft *r, struct raft_event *event, struct raft_update *update);
 void raft_append_fail(struct raft *r, int index, int status); /* With status 0, that is a bug. */
+/* This has a bug: it makes the storage delete an entry that the leader has too. */
+void raft_log_cut(struct raft *r, void (*store_cut)(struct raft_trail *));
 void raft_close(struct raft *r);
 
 /* The same mistake is the library's if a test calls this function. */

@@ -56,6 +56,11 @@ static void conflict_run(struct raft *node)
     step(&node[NODES - 1], (struct raft_event){APPEND, .term = 2, .entry = &e});
 }
 
+static void store_cut(struct raft_trail *t)
+{
+    t->records[1].index = 1;
+}
+
 static void test_run(const char *name, struct raft *node)
 {
     struct raft_entry first = {1, COMMAND, {"first", 5}};
@@ -77,7 +82,9 @@ static void test_run(const char *name, struct raft *node)
     } else if (!strcmp(name, "sets")) {
         node[1].commit_index--;
     } else if (!strcmp(name, "cuts")) {
-        node[1].trail.records[1].index = 1;
+        store_cut(&node[1].trail);
+    } else if (!strcmp(name, "stores")) {
+        raft_log_cut(&node[1], store_cut);
     } else if (!strcmp(name, "calls")) {
         raft_commit_lower(&node[1]);
     } else if (!strcmp(name, "fails") || !strcmp(name, "drops")) {
