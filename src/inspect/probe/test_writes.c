@@ -158,7 +158,7 @@ static void function_watch(struct test_writes *w, struct hit *h, struct test_fun
 static void entries_add(struct test_writes *w, struct hit *h, const struct life *l)
 {
     const size_t count = dwarf_functions_list(h->program);
-    if (l->type->die.addr)
+    if (l->type->kind == TYPE_STRUCT && l->type->die.addr)
         path_complete(&l->type->die, scopes_declaration_file(&l->type->die), w->subject);
     w->has_begun = true;
     w->function = xcalloc(count + 1, sizeof *w->function);

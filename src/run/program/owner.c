@@ -370,11 +370,16 @@ bool code_is_of_test(const char *path, const char *function)
     return text_starts(name, "test") || strstr(name, "_test.") || strstr(function, "::tests::") || is_in_cargo_tests;
 }
 
+static bool has_test_folder(const char *path)
+{
+    return strstr(path, "/test/") || strstr(path, "/tests/");
+}
+
 bool code_tests_file(const char *path, const char *subject)
 {
-    const char *own = path; /* the part below the folders that both files share */
+    size_t shared = 0; /* the length of the folders that hold both files */
     for (size_t i = 0; path[i] && path[i] == subject[i]; i++)
-        own = path[i] == '/' ? path + i : own;
+        shared = path[i] == '/' ? i : shared;
     const bool is_named = code_is_of_test(path, "") && !code_is_of_test(subject, "");
-    return is_named || strstr(own, "/test/") || strstr(own, "/tests/");
+    return is_named || (has_test_folder(path + shared) && !has_test_folder(subject + shared));
 }
