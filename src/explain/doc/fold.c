@@ -2,6 +2,7 @@
 #include "doc/fold.h"
 
 #include <ctype.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -146,6 +147,16 @@ void fold_sentence(const char *text, size_t width, FILE *out)
         text += strspn(text, " ");
         free(row);
     } while (*text);
+}
+
+void fold_printf(FILE *out, size_t width, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    char *text = xvasprintf(format, arguments);
+    va_end(arguments);
+    fold_sentence(text, width, out);
+    free(text);
 }
 
 static void line_fold(const char *line, const char *end, size_t width, size_t indent, FILE *out)

@@ -24,6 +24,7 @@ size_t fold_table_width(void);
 FILE *fold_open(FILE *out, size_t width);
 /* Prints text without a label, which may hold any character. `width` 0: as one line. */
 void fold_sentence(const char *text, size_t width, FILE *out);
+__attribute__((format(printf, 3, 4))) void fold_printf(FILE *out, size_t width, const char *format, ...);
 
 /* Wraps lines that begin with a label, or with as many blanks. A long line continues after the label, or with
  * `has_cells` under its last cell. */

@@ -160,41 +160,31 @@ void gaps_section(struct doc *d, const struct verdict *v, bool names_rules)
     rules_lacking_say(d, &rules);
 }
 
-__attribute__((format(printf, 3, 4))) static void sentence_print(FILE *out, size_t width, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    char *text = xvasprintf(format, arguments);
-    va_end(arguments);
-    fold_sentence(text, width, out);
-    free(text);
-}
-
 void unseen_print(const struct raft_seen *seen, size_t width, FILE *out)
 {
     char words[SIGHT_WORDS];
     const unsigned parts = raft_reach_parts(&seen->reach);
     if (!seen->reach.nodes) {
-        sentence_print(out, width, "DRD found no Raft node, so it checked no rule of Raft%s%s.",
+        fold_printf(out, width, "DRD found no Raft node, so it checked no rule of Raft%s%s.",
                        *seen->problem ? ": " : "", seen->problem);
         return;
     }
 
     if (PARTS_ALL & ~parts)
-        sentence_print(out, width, "DRD saw no %s, so it did not check those.",
+        fold_printf(out, width, "DRD saw no %s, so it did not check those.",
                        sight_words(PARTS_ALL & ~parts, "or", words));
     if (parts & SIGHT_LOG && !(parts & SIGHT_COMMANDS))
-        sentence_print(out, width, "DRD saw no commands, so it compared only the terms of the entries.");
+        fold_printf(out, width, "DRD saw no commands, so it compared only the terms of the entries.");
     if (parts & SIGHT_COMMITS && !seen->reach.has_compared)
-        sentence_print(out, width, "DRD saw no index committed on two nodes, so it compared no commits.");
+        fold_printf(out, width, "DRD saw no index committed on two nodes, so it compared no commits.");
     if (*seen->open)
-        sentence_print(out, width, "Raft was not fully checked in some runs: %s.", seen->open);
+        fold_printf(out, width, "Raft was not fully checked in some runs: %s.", seen->open);
 }
 
 void verdict_guess_print(const struct raft_seen *seen, size_t width, FILE *out)
 {
     if (*seen->guessed)
-        sentence_print(out, width,
+        fold_printf(out, width,
                        "DRD guessed the fields of %s. `drd probe --guess > drd.probes` keeps the guess for you to "
                        "correct%s.",
                        seen->guessed, seen->is_watched ? "" : ", and an empty file switches it off");

@@ -136,12 +136,8 @@ static bool search_run(struct search *s, struct drd_error *e)
     const struct probe_run *run = &s->scope->run;
     if (!field_budget_spend_search(s->scope))
         return false;
-    bool *wanted = xcalloc(run->processes, sizeof *wanted);
-    wanted[store_process_find(run->process, run->processes, s->scope->process) - run->process] = true;
-    const bool has_run =
-        session_run(run, wanted, &(struct session_client){s, search_begin, search_hit, .end = search_end}, e);
-    free(wanted);
-    return has_run;
+    const struct store_process *p = store_process_find(run->process, run->processes, s->scope->process);
+    return session_run_one(run, p, &(struct session_client){s, search_begin, search_hit, .end = search_end}, e);
 }
 
 /* ---- a place ---- */

@@ -374,12 +374,7 @@ static bool process_repeat(struct survey *s, const struct probe_run *run, const 
     }
     s->rows = kept;
     s->has_snapshot = false;
-
-    bool *wanted = xcalloc(run->processes, sizeof *wanted);
-    wanted[s->missed_in - run->process] = true;
-    const bool has_run = session_run(run, wanted, client, e);
-    free(wanted);
-    return has_run;
+    return session_run_one(run, s->missed_in, client, e);
 }
 
 /* Time stamps lag, so only the timeline shows which node had a term first. It is read until one process is left. */

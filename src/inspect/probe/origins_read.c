@@ -181,14 +181,12 @@ static void span_replay(struct reading *r)
 {
     struct drd_error ignored = {0};
     enum probe_mode *mode = xcalloc(r->run.processes, sizeof *mode);
-    bool *wanted = xcalloc(r->run.processes, sizeof *wanted);
     struct nodes n = {&r->run, r->files.all + r->files.first, r->files.count, mode, .origins = &r->replayed};
     struct session_client client = nodes_client(&n);
     client.offer = resident_offer;
-    wanted[r->span.process - r->run.process] = true;
     r->replayed.wanted.from = r->span.from;
     r->replayed.wanted.until = r->span.until;
-    r->is_whole = session_run(&r->run, wanted, &client, &ignored);
+    r->is_whole = session_run_one(&r->run, r->span.process, &client, &ignored);
 
     origins_prune(&n);
     succession_mark(&n);
@@ -199,7 +197,6 @@ static void span_replay(struct reading *r)
     r->has_secret = has_secret(&n);
     origins_fini(&r->replayed);
     nodes_fini(&n);
-    free(wanted);
     free(mode);
 }
 

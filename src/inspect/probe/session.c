@@ -610,3 +610,14 @@ bool session_run(const struct probe_run *run, const bool *wanted, const struct s
     free(s);
     return is_done;
 }
+
+bool session_run_one(const struct probe_run *run, const struct store_process *process,
+                     const struct session_client *client, struct drd_error *e)
+{
+    assert(process >= run->process && process < run->process + run->processes);
+    bool *wanted = xcalloc(run->processes, sizeof *wanted);
+    wanted[process - run->process] = true;
+    const bool is_done = session_run(run, wanted, client, e);
+    free(wanted);
+    return is_done;
+}

@@ -70,6 +70,9 @@ struct session_client {
 /* `wanted` is by index into the processes. Fails with DRD_EXIT_CANNOT if a process with sites does not replay. */
 bool session_run(const struct probe_run *run, const bool *wanted, const struct session_client *client,
                  struct drd_error *e);
+/* The same for one of the run's processes. */
+bool session_run_one(const struct probe_run *run, const struct store_process *process,
+                     const struct session_client *client, struct drd_error *e);
 /* The same for the resident engine, whose process has begun, and calls it at each hit. The run has only that process.
  * NULL: the client has no sites. */
 struct session *session_enter(const struct probe_run *run, const struct session_client *client, struct tracer *t);

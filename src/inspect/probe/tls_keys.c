@@ -197,10 +197,8 @@ static void on_end(void *context)
 bool tls_keys_read(const struct probe_run *run, size_t index, struct tls_party *party, struct drd_error *e)
 {
     struct reading r = {.party = party};
-    bool *wanted = xcalloc(run->processes, sizeof *wanted);
-    wanted[index] = true;
-    const bool is_read = session_run(run, wanted, &(struct session_client){&r, on_begin, on_hit, .end = on_end}, e);
+    const struct session_client client = {&r, on_begin, on_hit, .end = on_end};
+    const bool is_read = session_run_one(run, &run->process[index], &client, e);
     party->has_failed = !is_read && r.has_begun;
-    free(wanted);
     return is_read;
 }

@@ -230,10 +230,7 @@ static bool process_replay(struct pass *pass, const struct conclusion_run *run, 
                                           .avoids_hooks = true,
                                           .question = "which changed lines ran"};
     const struct probe_run replay = {run->store, run->process, run->processes, .is_implicit = true};
-    bool *wanted = xcalloc(run->processes, sizeof *wanted);
-    wanted[pass->process - run->process] = true;
-    const bool is_replayed = session_run(&replay, wanted, &client, e);
-    free(wanted);
+    const bool is_replayed = session_run_one(&replay, pass->process, &client, e);
     free(pass->site);
     free(pass->line);
     map_fini(&pass->is_line);

@@ -265,12 +265,9 @@ static void span_narrow(struct failed_span *span, const struct conclusion_run *r
                                           .counts_visits = true,
                                           .avoids_hooks = true,
                                           .question = "when the failed test began"};
-    bool *wanted = xcalloc(run->processes, sizeof *wanted);
-    wanted[p - run->process] = true;
     const struct probe_run replay = {run->store, run->process, run->processes, .is_implicit = true};
-    if (session_run(&replay, wanted, &client, &(struct drd_error){0}))
+    if (session_run_one(&replay, p, &client, &(struct drd_error){0}))
         span->scope = scope_choose(&search);
-    free(wanted);
 
     if (!knows_inner_test(span) && !span->scope.run && !span->first.number)
         span->first = search.test_jump;

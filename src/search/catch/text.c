@@ -420,10 +420,8 @@ static void raft_print(const struct catch *c, FILE *out)
     char words[SIGHT_WORDS];
     const unsigned seen = raft_reach_parts(&all.reach) & PARTS_ALL;
     if (!with_nodes) {
-        char *text = xasprintf("DRD found no Raft node%s, so it checked no rule of Raft%s%s.",
+        fold_printf(out, 0, "DRD found no Raft node%s, so it checked no rule of Raft%s%s.",
                                ran < c->tests ? " in the runs that ended" : "", *all.problem ? ": " : "", all.problem);
-        fold_sentence(text, 0, out);
-        free(text);
         return;
     }
     fprintf(out, "DRD checked Raft's %s", seen ? sight_words(seen, "and", words) : "terms");

@@ -188,9 +188,6 @@ void deeds_print(const struct deeds *d, size_t width, FILE *out)
         fold_sentence("DRD saw no snapshot even while a member lagged for long. To test snapshots, lower the servers' "
                       "snapshot threshold to about 100 entries.",
                       width, out);
-    if (*d->raised) {
-        char *text = xasprintf("%s.", d->raised);
-        fold_sentence(text, width, out);
-        free(text);
-    }
+    if (*d->raised)
+        fold_printf(out, width, "%s.", d->raised);
 }

@@ -1,6 +1,5 @@
 #include "views/diff_changes.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -10,16 +9,6 @@
 #include "views/diff_screen.h"
 
 #define NAME_COLUMNS 28 /* A longer name loses its namespaces, except with -v. */
-
-__attribute__((format(printf, 2, 3))) static void sentence_print(FILE *out, const char *format, ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    char *text = xvasprintf(format, arguments);
-    va_end(arguments);
-    fold_sentence(text, DIFF_SCREEN_COLUMNS, out);
-    free(text);
-}
 
 static const char *plural(size_t count)
 {
@@ -109,7 +98,7 @@ static void list_print(const struct changed_code *c, bool is_verbose, FILE *out)
     commit_short(c->commit[COMMIT_GOOD], good);
     commit_short(c->commit[COMMIT_BAD], bad);
     if (!changed) {
-        sentence_print(out,
+        fold_printf(out, DIFF_SCREEN_COLUMNS,
                        "In the programs that ran, DRD found no function of C, C++, Go or Rust that changed between %s "
                        "and %s.",
                        good, bad);
@@ -119,11 +108,11 @@ static void list_print(const struct changed_code *c, bool is_verbose, FILE *out)
     const char *when = c->span.is_one_test ? "In the failed test" : "Before the failure";
     const char *seen = c->executions.unreplayed ? "at least " : "";
     if (c->rans)
-        sentence_print(out, "%zu function%s changed between %s and %s. %s, changed lines of %s%zu ran.%s", changed,
+        fold_printf(out, DIFF_SCREEN_COLUMNS, "%zu function%s changed between %s and %s. %s, changed lines of %s%zu ran.%s", changed,
                        plural(changed), good, bad, when, seen, c->rans,
                        c->rans > 1 ? " Those that first ran last:" : "");
     else
-        sentence_print(out, "%zu function%s changed between %s and %s. %s, %s.", changed, plural(changed), good, bad,
+        fold_printf(out, DIFF_SCREEN_COLUMNS, "%zu function%s changed between %s and %s. %s, %s.", changed, plural(changed), good, bad,
                        when, *seen ? "DRD saw no changed line run" : "no changed line ran");
 
     const size_t rows = is_verbose ? c->rans : MIN(c->rans, CHANGES_SHOWN);
@@ -147,7 +136,7 @@ static void paths_print(const char *before, const struct path_list *all, const c
     if (shown < all->count)
         fprintf(names, " and %zu more", all->count - shown);
     fclose(names);
-    sentence_print(out, "%s %s%s", before, text, after);
+    fold_printf(out, DIFF_SCREEN_COLUMNS, "%s %s%s", before, text, after);
     free(text);
 }
 
@@ -159,21 +148,21 @@ static void omissions_print(const struct changed_code *c, bool is_verbose, FILE 
     paths_print("The other run had uncommitted or unbuilt edits in", &c->edited[COMMIT_GOOD], ".", is_verbose, out);
     paths_print("DRD left out the changed submodule", &c->submodules, ".", is_verbose, out);
     if (x->bare_object && c->untraced.count)
-        sentence_print(out, "%s has no debug information: build it with -g.", text_base_name(x->bare_object));
+        fold_printf(out, DIFF_SCREEN_COLUMNS, "%s has no debug information: build it with -g.", text_base_name(x->bare_object));
     else
         paths_print("DRD found no code for some changes in", &c->untraced, ".", is_verbose, out);
     if (x->unreplayed)
-        sentence_print(out, "DRD could not replay %zu process%s: %s", x->unreplayed, x->unreplayed == 1 ? "" : "es",
+        fold_printf(out, DIFF_SCREEN_COLUMNS, "DRD could not replay %zu process%s: %s", x->unreplayed, x->unreplayed == 1 ? "" : "es",
                        x->error.message);
     if (c->rans && c->span.has_late_end)
-        sentence_print(out, "The test printed its failure late, so the list may include its tear-down.");
+        fold_printf(out, DIFF_SCREEN_COLUMNS, "The test printed its failure late, so the list may include its tear-down.");
 }
 
 void changes_print(const struct changed_code *c, bool is_verbose, FILE *out)
 {
     char *problem = changes_problem_text(c);
     if (problem && !changes_have_one_commit(c))
-        sentence_print(out, "DRD cannot list the changed code: %s.", problem);
+        fold_printf(out, DIFF_SCREEN_COLUMNS, "DRD cannot list the changed code: %s.", problem);
     if (!problem && !changes_have_one_commit(c))
         list_print(c, is_verbose, out);
     omissions_print(c, is_verbose, out);
