@@ -8,6 +8,8 @@
 #include "diff/noise.h"
 #include "diff/secrets.h"
 
+#define INPUT_BLOCK_LEAST 512 /* The blocks in which programs read files are multiples of this. */
+
 enum input_type {
     INPUT_COMMAND,  /* text: the arguments, one per line */
     INPUT_VARIABLE, /* name: of the variable; text: NAME=VALUE */

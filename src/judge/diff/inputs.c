@@ -196,8 +196,8 @@ static bool is_read_in_part(const struct input *part, const struct input *whole)
         return false;
     /* `read` in a shell stops after a line. Other programs ask for a block, and get less only at the end. A buffered
      * reader then asks for as much as fits beside the rest of a line. */
-    const bool may_go_on =
-        part->length % 512 == 0 || part->text[part->length - 1] == '\n' || part->length > BLOCK || part->tail_length;
+    const bool may_go_on = part->length % INPUT_BLOCK_LEAST == 0 || part->text[part->length - 1] == '\n' ||
+                           part->length > BLOCK || part->tail_length;
     return may_go_on && part->length <= whole->length && !memcmp(part->text, whole->text, part->length);
 }
 

@@ -17,7 +17,14 @@ struct lines {
     uint64_t *hash;
     size_t count;
     size_t from, to; /* the first lines that the other text lacks */
+    size_t unread;   /* the first line that was not read to its end; SIZE_MAX: there is none */
 };
+
+/* A program asks for blocks, and may stop before the end of the file. Go reads only as far as the imports. */
+static bool ends_at_block(const struct input *in)
+{
+    return in && in->type == INPUT_FILE && !in->is_whole && in->length && in->length % INPUT_BLOCK_LEAST == 0;
+}
 
 static void lines_init(struct lines *l, const struct input *in, const struct noise *noise,
                        const struct secrets *secrets)
@@ -30,6 +37,7 @@ static void lines_init(struct lines *l, const struct input *in, const struct noi
     size_t most = 1;
     for (const char *c = text; *c; c++)
         most += *c == '\n';
+    l->unread = ends_at_block(in) ? most - 1 : SIZE_MAX;
     l->shown = xcalloc(most, sizeof *l->shown);
     l->masked = xcalloc(most, sizeof *l->masked);
     l->hash = xcalloc(most, sizeof *l->hash);
@@ -78,6 +86,8 @@ static bool find_change(struct lines l[2], const size_t *match, bool skips_comme
         bool has_lines[2];
         for (int side = 0; side < 2; side++)
             has_lines[side] = skips_comments ? skip_comments(&l[side]) : l[side].from < l[side].to;
+        if (l[0].from >= l[0].unread || l[1].from >= l[1].unread)
+            return false;
         if (has_lines[0] || has_lines[1])
             return true;
     }
