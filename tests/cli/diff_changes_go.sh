@@ -27,6 +27,23 @@ func (l *Log) untaken() {
 	}
 }
 
+//go:noinline
+func (l *Log) keep(int) {}
+
+// After the first call, the compiler reloads a register for the line of the second.
+//
+//go:noinline
+func (l *Log) reloaded(other *Log, kinds []int) {
+	for _, kind := range kinds {
+		switch kind {
+		case 0:
+			l.keep(kind)
+		case 1:
+			other.spare += 70
+		}
+	}
+}
+
 func (l *Log) acknowledge(stored int) {
 	set := func() {
 		l.match = stored
@@ -49,6 +66,7 @@ func TestTable(t *testing.T) {
 	t.Run("failing", func(t *testing.T) {
 		defer l.stop()
 		l.untaken()
+		l.reloaded(&l, []int{0, 0})
 		if l.acknowledge(2); l.match != 2 {
 			t.Fatal("the index is wrong")
 		}
@@ -82,7 +100,7 @@ commit . >/dev/null
 go test -c -trimpath -o log.test
 expect 1 "$drd" record -o table.drd -- ./log.test -test.run 'Earlier|Table'
 lists '(*Log).acknowledge (*Log).start' "$good" table.drd
-json '.test == "TestTable/failing" and .changed_functions == 7 and .ran[0].file == "module/log.go"'
+json '.test == "TestTable/failing" and .changed_functions == 8 and .ran[0].file == "module/log.go"'
 
 go test -c -o log.test
 expect 2 "$drd" record -o panic.drd -- ./log.test -test.run 'Earlier|Parallel' -test.parallel 2

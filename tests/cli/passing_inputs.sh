@@ -113,6 +113,15 @@ echo edge >coin
 expect 1 "$drd" record -o b.drd -- sh late.sh
 expect 1 "$drd" diff a.drd b.drd
 grep -q '^INPUT  sh#1 read `edge` from coin in B (`tails` in A)$' out || wrong "diff does not name the file"
+
+# A line that a block cuts off has not changed.
+{ echo '# a'; seq 1000; } >numbers
+expect 0 "$drd" record -o a.drd -- dd if=numbers count=1 status=none
+sed -i '1s/a/longer/' numbers
+expect 0 "$drd" record -o b.drd -- dd if=numbers count=1 status=none
+expect 1 "$drd" diff a.drd b.drd
+grep -q '^INPUT  dd#1 read `# longer` from numbers in B (`# a` in A)$' out || wrong "diff quotes what dd did not read"
+
 rm last.log
 expect 0 "$drd" record -o c.drd -- sh shell.sh
 expect 0 "$drd" record -o d.drd -- sh shell.sh

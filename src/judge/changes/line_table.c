@@ -5,11 +5,13 @@
 #include <stdlib.h>
 
 #include "program/cxx.h"
+#include "program/hold_lines.h"
 #include "program/owner.h"
 #include "program/scopes.h"
 #include "program/unit_lines.h"
 #include "syntax/go_functions.h"
 #include "syntax/scan.h"
+#include "trace/instruction.h"
 #include "util/alloc.h"
 #include "util/search.h"
 #include "util/text.h"
@@ -106,13 +108,29 @@ static void go_functions_add(struct file_table *t)
     free(code);
 }
 
+/* Go's table marks no statements. A stretch that only prepares registers may run although its line does not. */
+static void go_row_add(struct reading *r, const struct pclntab_lines *l)
+{
+    const size_t size = l->end - l->start;
+    const uint8_t *code = table_find(r, l->file) ? go_bytes(r->go, l->start, size + INSTRUCTION_MOST) : NULL;
+    const struct go_stretch s = code ? go_stretch_read(code, size) : (struct go_stretch){0};
+    row_add(r, &(struct unit_line){l->start + s.begin, l->end, l->file, l->line, !s.is_shuffle});
+
+    /* A loop is entered at its condition, in the middle of a stretch. */
+    struct instruction i;
+    for (size_t at = 0; code && at < size && (i = instruction_read(code + at)).length; at += i.length) {
+        if (i.flow == FLOW_BRANCH)
+            row_add(r, &(struct unit_line){l->start + at, l->end, l->file, l->line, true});
+    }
+}
+
 static void go_read(struct reading *r)
 {
     const struct pclntab *table = &r->go->table;
     struct pclntab_function f;
     for (uint64_t i = 0; pclntab_function_at(table, i, &f); i++) {
         for (struct pclntab_lines l = pclntab_lines(table, &f); pclntab_lines_next(table, &l);)
-            row_add(r, &(struct unit_line){l.start, l.end, l.file, l.line, true});
+            go_row_add(r, &l);
     }
     for (size_t i = 0; i < r->table.files; i++)
         go_functions_add(r->table.file[i]);
@@ -228,7 +246,7 @@ static bool is_in_template(const struct file_table *t, unsigned line)
 }
 
 /* The compiler may move a part of a statement before its condition, so a part proves nothing. But when GCC 12 optimizes
- * a template, it marks none of its statements. */
+ * a template, it marks none of its statements. And in Go, a line such as `continue` has nothing but such a part. */
 static void table_settle(struct file_table *t)
 {
     if (t->rows)
@@ -236,11 +254,12 @@ static void table_settle(struct file_table *t)
     if (t->functions)
         qsort(t->function, t->functions, sizeof *t->function, function_order);
 
+    const bool is_go = syntax_language_of(t->file->path) == SYNTAX_GO;
     size_t kept = 0;
     for (const struct line_address *row = t->row; row < t->row + t->rows; row++) {
         const struct line_address *last = kept && t->row[kept - 1].line == row->line ? &t->row[kept - 1] : NULL;
         const bool is_needless = last && (last->is_statement != row->is_statement || last->address == row->address);
-        if (!is_needless && (row->is_statement || is_in_template(t, row->line)))
+        if (!is_needless && (row->is_statement || is_go || is_in_template(t, row->line)))
             t->row[kept++] = *row;
     }
     t->rows = kept;

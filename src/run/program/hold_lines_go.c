@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "program/go_types.h"
+#include "program/hold_lines.h"
 #include "trace/instruction.h"
 #include "trace/visit_log.h"
 #include "util/alloc.h"
@@ -33,17 +35,15 @@ static bool is_readable(const struct listing *l, uint64_t at)
     return at >= l->low && at < l->high - LISTING_REACH;
 }
 
-/* After the slow path of an inlined call, such as Unlock, the next line begins by reloading registers. The fast path
- * jumps over these instructions, so a point there would be missed. */
-static uint64_t reloads_skip(const struct listing *l, uint64_t start, uint64_t end)
+static size_t reloads_skip(const uint8_t *code, size_t size)
 {
-    for (uint64_t at = start; at < end && is_readable(l, at);) {
-        const struct simple_instruction in = simple_decode(l->code + (at - l->low));
+    for (size_t at = 0; at < size;) {
+        const struct simple_instruction in = simple_decode(code + at);
         if (!in.reloads)
             return at;
         at += in.length;
     }
-    return start;
+    return 0;
 }
 
 /* The length of an instruction that only prepares registers, pads or jumps; 0 for others. A nop of one byte is not
@@ -68,16 +68,21 @@ static size_t shuffle_length(const uint8_t *code)
     return in.shuffles ? in.length : 0;
 }
 
-/* The compiler gives such code the line that needs the values, and may put it before other lines. */
-static bool is_shuffle(const struct listing *l, uint64_t at, uint64_t end)
+struct go_stretch go_stretch_read(const uint8_t *code, size_t size)
 {
-    while (at < end && is_readable(l, at)) {
-        const size_t length = shuffle_length(l->code + (at - l->low));
-        if (!length)
-            return false;
-        at += length;
+    struct go_stretch s = {reloads_skip(code, size), .is_shuffle = true};
+    for (size_t at = s.begin, length; s.is_shuffle && at < size; at += length) {
+        length = shuffle_length(code + at);
+        s.is_shuffle = length > 0;
     }
-    return true;
+    return s;
+}
+
+static struct go_stretch stretch_read(const struct listing *l, uint64_t start, uint64_t end)
+{
+    if (!is_readable(l, start))
+        return (struct go_stretch){.is_shuffle = true};
+    return go_stretch_read(l->code + (start - l->low), MIN(end, l->high - LISTING_REACH) - start);
 }
 
 /* Go may preempt a goroutine at a safe point. The instruction that begins a stack check or a write barrier is not
@@ -178,7 +183,8 @@ static void function_list(struct listing *l, const struct pclntab *t, const stru
     struct pclntab_values calls = pclntab_table(t, f, PCLNTAB_CALLS);
     fl->stretches = 0;
     for (struct pclntab_lines row = pclntab_lines(t, f); pclntab_lines_next(t, &row);) {
-        const uint64_t at = reloads_skip(l, row.start, row.end);
+        const struct go_stretch code = stretch_read(l, row.start, row.end);
+        const uint64_t at = row.start + code.begin;
         struct schedule_point *p = listing_add(l, at, row.file, row.line);
         if (l->points > test.first && releases(l, row.start, row.end))
             l->point[l->points - 1].flags |= POINT_RELEASES;
@@ -190,8 +196,7 @@ static void function_list(struct listing *l, const struct pclntab *t, const stru
         if (test.key)
             p->flags |= POINT_IN_TEST | (call < 0 ? POINT_TEST_LINE : 0);
         ARRAY_GROW(fl->stretch, fl->stretches + 1, fl->capacity);
-        fl->stretch[fl->stretches++] =
-            (struct stretch){(uint32_t)l->points - 1, row.line, call, is_shuffle(l, at, row.end)};
+        fl->stretch[fl->stretches++] = (struct stretch){(uint32_t)l->points - 1, row.line, call, code.is_shuffle};
     }
     beginnings_mark(l, fl);
     releases_move(l, test.first);
