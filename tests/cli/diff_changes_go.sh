@@ -44,6 +44,16 @@ func (l *Log) reloaded(other *Log, kinds []int) {
 	}
 }
 
+// Only the condition of this loop runs.
+//
+//go:noinline
+func (l *Log) empty(old, kinds []int) (all []int) {
+	for _, kind := range old {
+		all = append(all, kind)
+	}
+	return all
+}
+
 func (l *Log) acknowledge(stored int) {
 	set := func() {
 		l.match = stored
@@ -66,6 +76,7 @@ func TestTable(t *testing.T) {
 	t.Run("failing", func(t *testing.T) {
 		defer l.stop()
 		l.untaken()
+		l.empty(nil, nil)
 		l.reloaded(&l, []int{0, 0})
 		if l.acknowledge(2); l.match != 2 {
 			t.Fatal("the index is wrong")
@@ -94,13 +105,13 @@ func TestParallelPanic(t *testing.T) {
 }
 END
 good=$(commit .)
-sed -i 's/\(+= .\)0/\11/; s/= stored/= stored + 1/' log.go
+sed -i 's/\(+= .\)0/\11/; s/= stored/= stored + 1/; s/range old/range kinds/' log.go
 commit . >/dev/null
 
 go test -c -trimpath -o log.test
 expect 1 "$drd" record -o table.drd -- ./log.test -test.run 'Earlier|Table'
-lists '(*Log).acknowledge (*Log).start' "$good" table.drd
-json '.test == "TestTable/failing" and .changed_functions == 8 and .ran[0].file == "module/log.go"'
+lists '(*Log).acknowledge (*Log).empty (*Log).start' "$good" table.drd
+json '.test == "TestTable/failing" and .changed_functions == 9 and .ran[0].file == "module/log.go"'
 
 go test -c -o log.test
 expect 2 "$drd" record -o panic.drd -- ./log.test -test.run 'Earlier|Parallel' -test.parallel 2
