@@ -16,6 +16,10 @@ debug_information='
     dwarf_tag elf_begin elf_end elf_getdata elf_nextscn elf_strptr elf_version gelf_getshdr gelf_getsym scopes_body
     dwarf_getalt elf_getscn
     dwarf_decl_file dwarf_dieoffset dwarf_getlocations dwarf_lowpc instruction_read scopes_directory scopes_find unit_owner'
+# Only a test in another language than Go has a suite, or sets a node's fields.
+native_tests='
+    code_tests_file dwarf_getsrc_die nodes_suite operand_find scopes_declaration_file suite_has_program
+    suite_is_in_program suite_test_at tracer_memory tracer_unwinder unwinder_destroy unwinder_name unwinder_trace'
 # Errors and rare paths use these, and are left to drd. Some compiler flags bring __assert_fail and fopen64.
 c_library='
     __assert_fail exit fclose ferror fnmatch fopen fopen64 fprintf fread munmap stderr stdin strerror strverscmp'
@@ -31,7 +35,7 @@ symbols=$(nm -P "$1/drd_hook")
 echo "$symbols" | grep -q '^hook_enter ' || { echo "drd_hook has no symbol table"; exit 1; }
 
 # shellcheck disable=SC2086
-known=$(printf '%s\n' $debug_information $c_library $drd_only)
+known=$(printf '%s\n' $debug_information $native_tests $c_library $drd_only)
 new=$(echo "$symbols" | awk '$2 == "U" { print $1 }' | grep -vxF "$known") || exit 0
 echo "The resident engine has new undefined symbols:"
 echo "$new"
