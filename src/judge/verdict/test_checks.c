@@ -69,7 +69,7 @@ static enum test_reach cluster_reach(const struct verdict *v, size_t cluster)
     size_t logs = 0;
     for (size_t i = c->first_node; i < c->end_node; i++)
         logs += v->model->node[i].cluster == cluster && verdict_member(v, i) && checked_log_sight(v, i) != LOG_UNKNOWN;
-    return logs > 1 ? REACH_LOGS : REACH_NO_LOGS;
+    return logs > 1 || c->compared ? REACH_LOGS : REACH_NO_LOGS;
 }
 
 static void cluster_add(struct test_checks *all, const struct verdict *v, size_t cluster)
