@@ -31,6 +31,21 @@ explains '.cause.class == "T10"' drops
 explains '.verdict.index == 3' conflict
 expect 1 "$drd" explain run.drd
 has '--> raft.c:[0-9]+, in previous_matches'
+explains '.verdict.status == "violated" and .cause.class == "T11"' relabel
+
+# Entry 3 is committed too early: by the leader's count, by its message, or by the follower alone.
+explains '.verdict.index == 3 and .cause.class == "T09"' loss-by-count
+expect 1 "$drd" explain run.drd
+has 'in replicas_count'
+explains '.verdict.index == 3 and .cause.class == "T08"' loss-by-message
+expect 1 "$drd" explain run.drd
+has '--> raft.c:[0-9]+, in heartbeat_fill'
+explains '.verdict.index == 3 and .cause.class == "T08"' loss-by-follower
+expect 1 "$drd" explain run.drd
+has '--> raft.c:[0-9]+, in commit_learn'
+explains '.verdict.index == 3 and .cause.class != "T08"' loss-after-commit
+explains "$clean" loss-avoided
+
 # Nodes that do nothing until their end are still one cluster.
 explains '(.clusters | length) == 1' idle
 

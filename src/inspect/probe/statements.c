@@ -423,8 +423,11 @@ bool action_entry_read(struct action *a, struct value element, uint64_t index, s
     const bool is_read = node_each(a, WORD_entry, entry_fill, e);
     a->locals = outer;
     const struct raft_entry *handed = map_get(&a->nodes->now->handed, handed_key(a->life, e->index));
-    if (handed)
+    if (handed) {
+        const uint64_t term = e->term ?: handed->term; /* The node votes and matches by the term that it keeps. */
         *e = *handed;
+        e->term = term;
+    }
     return is_read;
 }
 
@@ -686,8 +689,8 @@ bool action_report(struct action *a, const struct statement *s, void *context)
         action_vote_clear(a, second);
     if (s->word == WORD_truncate)
         action_truncate(a, first);
-    /* An inner store may have accepted some of them, and a retry of those shows nothing. But a sampled log is the one in
-     * memory, which has the entries before the storage does. */
+    /* An inner store may have accepted some of them, and a retry of those shows nothing. But a sampled log is the one
+     * in memory, which has the entries before the storage does. */
     if (s->word == WORD_refused)
         range_report(a, RAFT_FACT_REFUSED, a->nodes->now->calls ? first : MAX(first, last_known(a->life) + 1), second);
     if (s->word == WORD_lacks)

@@ -25,6 +25,19 @@ static struct rule_place place_at(struct why_start *start, uint32_t op, const st
     return place;
 }
 
+/* The operation's own line, without a search for the call that decided. `op` may be 0. */
+static struct rule_place innermost_place(struct why_start *start, uint32_t op, enum decision_place kind)
+{
+    struct calls calls = {0};
+    if (op)
+        calls_at(start->graph->graph, op, &calls);
+    if (!calls.depth)
+        return (struct rule_place){0};
+    struct rule_place place = place_at(start, op, &(struct decider){.at = calls.level[calls.depth - 1]});
+    place.kind = kind;
+    return place;
+}
+
 static enum anchor_field premise_of(enum raft_class broken, enum anchor_field field)
 {
     return broken == RAFT_T04 ? ANCHOR_LOG : field;
@@ -315,15 +328,62 @@ struct rule_place native_conflict_place(struct why_start *start, const struct fa
             test = op;
     }
     map_fini(&terms);
-    if (!test)
-        return (struct rule_place){0};
+    return innermost_place(start, test, PLACE_OF_TEST);
+}
 
-    struct calls calls;
-    calls_at(g->graph, test, &calls);
-    if (!calls.depth)
-        return (struct rule_place){0};
-    struct rule_place place = place_at(start, test, &(struct decider){.at = calls.level[calls.depth - 1]});
-    place.kind = PLACE_OF_TEST;
+/* ---- a message that was not read ---- */
+
+/* The node from whose struct an operation loads; or -1. */
+static int node_loaded(const struct why_graph *g, const struct op *o)
+{
+    const struct fact_anchor *all;
+    for (size_t i = 0, count = anchors_list(g, &all); o->flags & OP_LOADS && i < count; i++) {
+        if (all[i].origin && o->address - all[i].origin->node_address < all[i].origin->node_size)
+            return all[i].node;
+    }
+    return -1;
+}
+
+/* The first store of a value after another node than `receiver` computed it, or loaded it from its state; or 0. */
+static uint32_t sender_store(struct why_graph *g, uint32_t label, int receiver)
+{
+    const uint32_t source = value_source(g->graph, label, false);
+    uint32_t store = 0;
+    int sender = -1;
+    for (uint32_t op = LABEL_OP(label); op && sender < 0; op = op == source ? 0 : LABEL_OP(g->graph->op[op].input[0])) {
+        if (g->graph->op[op].flags & OP_STORES)
+            store = op;
+        sender = node_loaded(g, &g->graph->op[op]);
+    }
+    if (store && sender < 0)
+        sender = anchors_node_of(g, store);
+    return sender >= 0 && sender != receiver ? store : 0;
+}
+
+/* The label of the value with which a branch compares the node's commit index, if that value is `index` or more. */
+static uint32_t offered_commit(const struct why_graph *g, const struct origin *node, uint32_t op, uint64_t index)
+{
+    const struct op *test = graph_op(g->graph, g->graph->op[op].input[0]);
+    for (size_t own = 0; own < 2 && g->graph->op[op].kind == OP_BRANCH && test->kind == OP_COMPARE; own++) {
+        const unsigned fields = state_accessed(g, node, value_source(g->graph, test->input[own], true));
+        if (fields == FIELD_BIT(ANCHOR_COMMIT) && (own ? test->value : test->other) >= index)
+            return test->input[!own];
+    }
+    return 0;
+}
+
+struct rule_place native_sender_place(struct why_start *start, const struct fact_anchor *f, uint32_t write,
+                                      uint64_t index)
+{
+    struct why_graph *g = start->graph;
+    const struct origin *node = state_origin(g, f);
+    uint32_t store = 0;
+    for (uint32_t op = g->graph->op[write].control; op && !store; op = g->graph->op[op].control)
+        store = sender_store(g, offered_commit(g, node, op, index), f->node);
+
+    struct rule_place place = innermost_place(start, store, PLACE_OF_MESSAGE);
+    if (place.op)
+        anchors_write_start(start, store, ANCHOR_COMMIT);
     return place;
 }
 

@@ -25,6 +25,10 @@ struct rule_place native_step_place(struct why_start *start, const struct fact_a
 /* The node has kept an entry that conflicts with its leader's, and no message shows the step. The place is where that
  * step, before its write, found the term of an entry different from a given term. */
 struct rule_place native_conflict_place(struct why_start *start, const struct fact_anchor *f, uint32_t write);
+/* A follower has committed `index` before its leader, and no message shows why. If it compared its commit index with
+ * such a number from another node of its process, the place is where that node stored the number. */
+struct rule_place native_sender_place(struct why_start *start, const struct fact_anchor *f, uint32_t write,
+                                      uint64_t index);
 /* The process `restarted` lacks a sampled change. `start` may move to its graph. */
 struct rule_place native_loss_place(struct why_start *start, const struct fact_anchor *lost, uint32_t restarted);
 /* Where a field of a sent message got its value. */

@@ -183,18 +183,6 @@ static uint32_t named_write_find(struct why_graph *g, const struct fact_anchor *
 
 /* ---- a commit index that is handed on ---- */
 
-/* Whether an operation ran because of a test, after `since`, of the value that `source` made. */
-static bool is_guarded_by_value(const struct graph *g, uint32_t op, uint32_t source, uint32_t since)
-{
-    for (uint32_t guard = g->op[op].control; guard > since; guard = g->op[guard].control) {
-        for (size_t i = 0; i < 2 && g->op[guard].kind == OP_BRANCH; i++) {
-            if (value_source(g, branch_operand(g, guard, i), false) == source)
-                return true;
-        }
-    }
-    return false;
-}
-
 /* A node may compute its commit index in one field, and later copy it to another field. If only the first write
  * depended on a test of that value, it was the decision. */
 static uint32_t deciding_write(struct why_graph *wg, uint32_t write, int node)
@@ -291,6 +279,11 @@ static struct rule_place native_place(struct why_start *out, const struct fact_a
         const struct rule_place at_test = native_conflict_place(out, f, change);
         if (at_test.op)
             return at_test;
+    }
+    if (is_wrong_change && b && text_is(b->shape, "before-leader")) {
+        const struct rule_place at_sender = native_sender_place(out, f, change, b->index);
+        if (at_sender.op)
+            return at_sender;
     }
     if (change)
         return native_write_place(out, f, shown, change, wrong.class);

@@ -15,7 +15,8 @@ static const struct later_shape {
     {RAFT_T06, "appended"},      {RAFT_T10, "kept"},      {RAFT_T10, "tail"},        {RAFT_T11, "gap"},
     {RAFT_T11, "sent-gap"},      {RAFT_T11, "skipped"},   {RAFT_T14, "stale-tail"},  {RAFT_T16, "ignored"},
     {RAFT_T17, "snapshot-term"}, {RAFT_T00, "heartbeat"}, {RAFT_T00, "uncommitted"}, {RAFT_T00, "acknowledged"},
-    {RAFT_T00, "ahead"},         {RAFT_T00, "forced"},    {RAFT_T00, "unapplied"},
+    {RAFT_T00, "ahead"},         {RAFT_T00, "forced"},    {RAFT_T00, "unapplied"},   {RAFT_T08, "before-leader"},
+    {RAFT_T11, "other-term"},
 };
 
 static bool is_later(const struct raft_break *b)

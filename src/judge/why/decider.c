@@ -257,6 +257,17 @@ static bool call_decides(struct search *s)
 
 /* ---- helpers ---- */
 
+bool is_guarded_by_value(const struct graph *g, uint32_t op, uint32_t source, uint32_t since)
+{
+    for (uint32_t guard = g->op[op].control; guard > since; guard = g->op[guard].control) {
+        for (size_t i = 0; i < 2 && g->op[guard].kind == OP_BRANCH; i++) {
+            if (value_source(g, branch_operand(g, guard, i), false) == source)
+                return true;
+        }
+    }
+    return false;
+}
+
 static bool is_in_helper(const struct search *s, uint32_t op)
 {
     struct calls own;
@@ -301,6 +312,22 @@ static uint32_t commit_helper(const struct search *s)
         return 0;
     slice_read(s, value, &slice);
     return slice.others ? 0 : value;
+}
+
+/* A function that counts the replicas of an index is no getter: its result depends on a test of that index. */
+static uint32_t counter_find(const struct search *s)
+{
+    const struct graph *g = s->graph->graph;
+    const uint32_t index = value_source(g, s->statement, false);
+    for (size_t i = 0; s->field == ANCHOR_COMMIT && i < s->guards; i++) {
+        for (size_t side = 0; side < 2 && s->guard[i].level == s->level; side++) {
+            const uint32_t count = value_source(g, branch_operand(g, s->guard[i].op, side), false);
+            const bool is_counted = g->op[count].kind == OP_COMPUTE && is_in_helper(s, count);
+            if (is_counted && is_guarded_by_value(g, count, index, g->op[count].frame))
+                return count;
+        }
+    }
+    return 0;
 }
 
 /* A predicate about the premise comes first. A faulty one may not read the premise, so the nearest is next, unless
@@ -402,7 +429,7 @@ struct decider decider_find(struct why_graph *g, const struct origin *node, enum
     map_fini(&s.operands);
     if (!has_decided)
         s.level = innermost_user(&s);
-    const uint32_t helper = commit_helper(&s) ?: predicate_find(&s, premise);
+    const uint32_t helper = commit_helper(&s) ?: counter_find(&s) ?: predicate_find(&s, premise);
     struct decider found = {s.calls.level[s.level], s.calls.depth - 1 - s.level, .has_decided = has_decided};
     if (helper) {
         calls_at(g->graph, helper, &s.calls);

@@ -20,5 +20,7 @@ struct decider decider_find(struct why_graph *g, const struct origin *node, enum
 /* The innermost call that has also used another field, and so is no setter. It stands in if no call decided. */
 struct call_level decider_user(struct why_graph *g, const struct origin *node, enum anchor_field field,
                                uint32_t statement);
+/* Whether an operation ran because of a test, after `since`, of the value that `source` made. */
+bool is_guarded_by_value(const struct graph *g, uint32_t op, uint32_t source, uint32_t since);
 
 #endif

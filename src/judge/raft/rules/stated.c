@@ -5,10 +5,13 @@
  * clocks order (is_unordered) say nothing here. */
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "raft/rules/families.h"
+#include "util/text.h"
 
 #define LOOKED_AHEAD 10000 /* entries behind the one that is committed, for one of the leader's own term */
 #define OWN_ENTRY_KEY "own entry"
+#define AHEAD_KEY "before leader"
 
 static const char settle[] =
     "Raft messages were not read, only what the nodes report about their logs: a node may have held the entry "
@@ -128,10 +131,21 @@ static void early_commits_repair(struct step *s, const struct raft_variant *entr
     }
 }
 
+/* The leader's sample may come after its followers' samples. */
+static void followers_heal(struct step *s, uint64_t index)
+{
+    for (struct raft_break *b = s->model->rule_break; b < s->model->rule_break + s->model->breaks; b++) {
+        const bool is_covered = b->cluster == s->node->cluster && b->term == s->node->leading && b->index <= index;
+        if (is_covered && strcmp(b->peer, AHEAD_KEY) == 0 && b->healed.how == RAFT_HOW_NONE)
+            b->healed = step_witness(s, RAFT_HOW_STATED, true);
+    }
+}
+
 void stated_leader(struct step *s, uint64_t index)
 {
     struct raft_node *n = s->node;
     const struct raft_slot *slot = raft_node_slot(n, index);
+    followers_heal(s, index);
     if (!slot || s->fact->is_unordered || s->fact->written || s->fact->durable)
         return;
     early_commits_repair(s, slot->variant);
@@ -254,6 +268,27 @@ static bool has_two_leaders(const struct step *s, uint64_t term)
     return t && t->leaders > 1;
 }
 
+/* Probes sample a node before it sends. A node may print or mark a change later. */
+static bool is_probed_sample(const struct raft_fact *f)
+{
+    return f->is_sampled && f->protocol && text_is(f->protocol, PROBED_PROTOCOL);
+}
+
+/* The leader was elected with an older entry at this index, so it has made none of its own term there. If the follower
+ * has kept a conflict, rules/sampled.c knows more. */
+static void term_broken(struct step *s, const struct raft_node *leader, const struct raft_slot *older)
+{
+    const struct raft_entry *e = &s->fact->entry;
+    struct raft_break *b = break_add(s, RAFT_T11, RAFT_SPOILS_LOG, e->term, e->index, "");
+    break_text(b, "other-term", "{} appended index {} with term {}, but {}, leader of that term, has term {} there",
+               say_subject(s->node->name), say_index(e->index), say_term(e->term), say_node(leader->name),
+               say_term(older->variant->term));
+    break_reason(b, &older->witness, "has index {} of term {} in its log", say_index(e->index),
+                 say_term(older->variant->term));
+    if (b)
+        b->harmless = true;
+}
+
 /* T11: what a leader sends has one content. */
 static void check_append(struct step *s, struct each *all)
 {
@@ -275,6 +310,8 @@ static void check_append(struct step *s, struct each *all)
         struct raft_node *leader = &m->node[i];
         bool led = leader != s->node && leader->cluster == s->node->cluster && leader->leading == e->term && e->term;
         const struct raft_slot *other = led && leader->own_log ? raft_node_slot(leader, e->index) : NULL;
+        if (other && other->variant->term < e->term && is_probed_sample(s->fact) && !s->node->book.exchanges)
+            term_broken(s, leader, other);
         if (!other || other->variant->term != e->term || !other->witness.exact || !slot->witness.exact ||
             !raft_entries_differ(slot->variant, &slot->witness, other->variant, &other->witness))
             continue;
@@ -388,6 +425,21 @@ const struct raft_rules rules_stated = {
     .finish = finish,
 };
 
+/* A follower learns from a leader that an entry is committed (Figure 2, AppendEntries receiver 5). Some Rafts let the
+ * followers count too, so this is reported only as the cause of a violation. */
+static void check_ahead(struct step *s, const struct raft_node *leader, const struct raft_variant *entry)
+{
+    const bool is_first = &s->model->node[entry->committed.node] == s->node;
+    const bool is_ahead = leader->term == s->node->term && leader->commit < entry->index;
+    if (!is_probed_sample(s->fact) || !is_first || !is_ahead)
+        return;
+    struct raft_break *b = break_add(s, RAFT_T08, RAFT_SPOILS_COMMIT, leader->term, entry->index, AHEAD_KEY);
+    break_text(b, "before-leader", "{} committed index {}, which {}, leader of term {}, had not committed",
+               say_subject(s->node->name), say_index(entry->index), say_node(leader->name), say_term(leader->term));
+    if (b)
+        b->harmless = true;
+}
+
 void stated_follower(struct step *s, uint64_t index)
 {
     struct raft_node *n = s->node;
@@ -399,7 +451,9 @@ void stated_follower(struct step *s, uint64_t index)
         struct raft_node *leader = &m->node[i];
         bool leads = leader != n && leader->cluster == n->cluster && leader->leading && leader->leading == n->term;
         const struct raft_slot *other = leads && leader->own_log ? raft_node_slot(leader, index) : NULL;
-        if (!other || other->variant == slot->variant || other->variant->term == slot->variant->term)
+        if (other && other->variant == slot->variant)
+            check_ahead(s, leader, slot->variant);
+        if (!other || other->variant->term == slot->variant->term)
             continue;
         /* This follower may have acknowledged what it lacks, and then the leader has counted correctly. */
         break_withdraw(&(struct step){m, leader, s->cluster, s->fact}, RAFT_SPOILS_COMMIT, index);

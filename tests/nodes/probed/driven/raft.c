@@ -26,7 +26,8 @@ int raft_start(struct raft *r)
 
 void raft_init(struct raft *r, int id)
 {
-    *r = (struct raft){id, .state = FOLLOWER, .trail = {calloc(RECORDS, sizeof(struct record)), RECORDS}};
+    *r = (struct raft){id, .state = FOLLOWER, .match_index = {2, 2, 2},
+                       .trail = {calloc(RECORDS, sizeof(struct record)), RECORDS}};
 }
 
 void raft_close(struct raft *r)
@@ -64,6 +65,36 @@ static int previous_matches(struct raft_trail *t, int previous_term)
     return 1;
 }
 
+/* This has a bug: it also counts a node that lacks one entry. */
+static int replicas_count(const struct raft *r, int index)
+{
+    int count = 0;
+    for (int i = 0; i < 3; i++) {
+        if (r->match_index[i] + 1 >= index)
+            count++;
+    }
+    return count;
+}
+
+static void commit_advance(struct raft *r, int index)
+{
+    if (replicas_count(r, index) >= 2)
+        r->commit_index = index;
+}
+
+/* This has a bug: a stored entry need not be committed. */
+static void heartbeat_fill(const struct raft *r, struct raft_update *update)
+{
+    update->leader_commit = r->last_stored;
+}
+
+/* With OVERRUN this has a bug: it commits its whole log. */
+static void commit_learn(struct raft *r, const struct raft_event *event)
+{
+    if (event->index >= r->commit_index)
+        r->commit_index = event->type == OVERRUN ? r->last_stored : event->index;
+}
+
 /* A follower takes back an entry that it could not write. */
 static void appendFollowerCb(struct raft_io_append *req, int status)
 {
@@ -99,7 +130,15 @@ int raft_step(struct raft *r, struct raft_event *event, struct raft_update *upda
         if (event->term && (r->state == LEADER || !previous_matches(&r->trail, event->term)))
             break;
         *update = (struct raft_update){HAS_ENTRIES, {trail_append(&r->trail, event->entry->term), 1, event->entry}};
+        r->last_stored = update->entries.index;
         break;
+    case RELABEL: /* This is a bug: the trail gets the node's term, and not the entry's. */
+        *update = (struct raft_update){HAS_ENTRIES, {trail_append(&r->trail, r->current_term), 1, event->entry}};
+        break;
+    case COUNT: commit_advance(r, event->index); break;
+    case HEARTBEAT: heartbeat_fill(r, update); break;
+    case LEARN:
+    case OVERRUN: commit_learn(r, event); break;
     case COMMIT: r->commit_index = event->index; break;
     case SNAPSHOT: trail_compact(&r->trail, event->index, event->term); break;
     }

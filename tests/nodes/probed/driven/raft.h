@@ -15,7 +15,7 @@ struct raft_entry {
 };
 
 struct raft_event {
-    enum { START = 1, ELECTION, APPEND, COMMIT, SNAPSHOT } type;
+    enum { START = 1, ELECTION, APPEND, COMMIT, SNAPSHOT, RELABEL, COUNT, HEARTBEAT, LEARN, OVERRUN } type;
     int term, leader, index;
     struct raft_entry *entry;
     struct {
@@ -30,10 +30,12 @@ struct raft_update {
         int index, n;
         struct raft_entry *batch;
     } entries;
+    int leader_commit;
 };
 
 struct raft {
-    int id, current_term, voted_for, state, commit_index;
+    int id, current_term, voted_for, state, commit_index, last_stored;
+    int match_index[3];
     struct raft_update *update;
     struct raft_trail {
         struct record {

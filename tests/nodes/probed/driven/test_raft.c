@@ -56,6 +56,44 @@ static void conflict_run(struct raft *node)
     step(&node[NODES - 1], (struct raft_event){APPEND, .term = 2, .entry = &e});
 }
 
+/* Entry 3 is committed in one of several ways. The last node lacks it, and then leads. */
+static void loss_run(const char *name, struct raft *node)
+{
+    struct raft_entry e = {2, COMMAND, {"lost", 4}};
+    struct raft_update heartbeat;
+    step(node, (struct raft_event){APPEND, .entry = &e});
+    if (!strcmp(name, "loss-by-count")) {
+        step(node, (struct raft_event){COUNT, .index = 3});
+    } else {
+        step(&node[1], (struct raft_event){APPEND, .entry = &e});
+        raft_step(node, &(struct raft_event){HEARTBEAT}, &heartbeat);
+        if (!strcmp(name, "loss-by-follower"))
+            step(&node[1], (struct raft_event){OVERRUN, .index = node->commit_index});
+        else
+            step(&node[1], (struct raft_event){LEARN, .index = heartbeat.leader_commit});
+    }
+    if (!strcmp(name, "loss-after-commit"))
+        step(node, (struct raft_event){COMMIT, .index = 3});
+    if (!strcmp(name, "loss-avoided"))
+        return;
+    for (int i = 0; i < NODES; i++)
+        step(&node[i], (struct raft_event){ELECTION, 3, .leader = i ? NODES : 0});
+}
+
+/* The leader has an entry 2 of term 1, and sends it in term 2. */
+static void relabel_run(struct raft *node)
+{
+    struct raft_entry old[] = {{1, COMMAND, {"first", 5}}, {1, COMMAND, {"old", 3}}}, e = {2, COMMAND, {"new", 3}};
+    test_cluster_setup(node);
+    for (int i = 0; i < NODES; i++)
+        step(&node[i], (struct raft_event){START, .term = 1, .start = {1, i ? 1 : 2, old}});
+    for (int i = NODES; i-- > 0;)
+        step(&node[i], (struct raft_event){ELECTION, 2, .leader = 1});
+    step(node, (struct raft_event){APPEND, .entry = &e});
+    step(&node[1], (struct raft_event){RELABEL, .entry = &old[1]});
+    step(&node[1], (struct raft_event){APPEND, .entry = &e});
+}
+
 static void test_run(const char *name, struct raft *node)
 {
     struct raft_entry first = {1, COMMAND, {"first", 5}};
@@ -83,6 +121,8 @@ static void test_run(const char *name, struct raft *node)
     } else if (!strcmp(name, "fails") || !strcmp(name, "drops")) {
         all_step(node, (struct raft_event){APPEND, .entry = &(struct raft_entry){2, COMMAND, {"lost", 4}}});
         raft_append_fail(&node[1], 3, !strcmp(name, "fails"));
+    } else if (!strncmp(name, "loss-", 5)) {
+        loss_run(name, node);
     } else if (!strcmp(name, "loses")) {
         raft_close(&node[1]);
         raft_init(&node[1], 2);
@@ -103,6 +143,8 @@ int main(int argc, char **argv)
     for (int i = 1; i < argc; i++) {
         if (!strcmp(argv[i], "conflict"))
             conflict_run(node);
+        else if (!strcmp(argv[i], "relabel"))
+            relabel_run(node);
         else
             test_run(argv[i], node);
     }
