@@ -34,7 +34,7 @@ static void cluster_run(int size, int term, int last_command)
 /* Returns whether the test passes. A name may end with a number. */
 static bool test_run(const char *name)
 {
-    if (!strncmp(name, "three", 5) || !strncmp(name, "fails", 5))
+    if (strstr(name, "three") || strstr(name, "conflict") || !strncmp(name, "fails", 5))
         cluster_run(3, 3, 7);
     else if (!strcmp(name, "five"))
         cluster_run(5, 1, 7);
@@ -58,22 +58,35 @@ static int cmocka_main(char **name, int count)
     return cmocka_run_group_tests(tests, NULL, NULL) != 0;
 }
 
+/* The child's error goes to a file, of which munit prints a copy. */
+static void munit_child_run(const char *name, FILE *errors)
+{
+    if (test_run(name))
+        _exit(0);
+    dup2(fileno(errors), STDERR_FILENO);
+    fprintf(stderr, "Error: tests.c:%d: assertion failed: test_run(name)\n", __LINE__);
+    abort();
+}
+
 static bool munit_run(const char *name)
 {
     int status = 0;
+    char error[100] = "";
+    FILE *errors = tmpfile();
     if (!strcmp(name, "five"))
         printf("%-37s\n%-37s", "raft/sized", "  nodes=5, log=0");
     else
         printf("raft/%-32s", name);
     fflush(stdout);
     if (!fork())
-        _exit(!test_run(name));
+        munit_child_run(name, errors);
     wait(&status);
-    puts(status ? "[ FAIL  ]" : "[ OK    ] [ 0.00100000 / 0.00100000 CPU ]");
-    if (status) {
-        fflush(stdout);
-        fprintf(stderr, "Error: tests.c:%d: assertion failed: test_run(name)\n", __LINE__);
-    }
+    puts(status ? "[ ERROR ]" : "[ OK    ] [ 0.00100000 / 0.00100000 CPU ]");
+    fflush(stdout);
+    rewind(errors);
+    if (fgets(error, sizeof error, errors))
+        fprintf(stderr, "%sError: child killed by signal 6\n", error);
+    fclose(errors);
     return !status;
 }
 
