@@ -35,12 +35,17 @@ for harness in cmocka munit nuraft; do
     jq -e '[.tests[].violation.index] == [1, null]' out >/dev/null || wrong "$harness: the test of the violation"
     expect 1 "$drd" explain --no-passing run.drd
     sed '/^[A-Z]\{4,\} /,$d' out >screen
-    grep -q 'fails' screen && grep -q 'violated elsewhere' screen || wrong "$harness: the failed test is not the subject"
+    grep -q 'fails' screen && grep -q 'violated at index 1 in .*unnoticed' screen || wrong "$harness: the failed test is not the subject"
 
     explains 1 1 '[.tests[].result] == ["passed", "failed"]' ./tests $harness unnoticed diverges
     expect 1 "$drd" explain --no-passing run.drd
     sed '/^[A-Z]\{4,\} /,$d' out >screen
     grep -q 'diverges' screen && ! grep -q 'test is.*unnoticed' screen || wrong "$harness: not the failed test's violation"
+
+    # Among failed tests, the first with a violation is the subject.
+    explains 1 1 '.diagnostic.title | test("violated|index")' ./tests $harness unnoticed fails diverges
+    jq -e '.diagnostic.notes | any(.text | test("as a result, .*diverges"))' out >/dev/null ||
+        wrong "$harness: the violation has the wrong test"
 done
 # munit's abort is the failed check, and no second failure.
 expect 1 "$drd" simulate -o aborted.drd -- ./tests munit three fails

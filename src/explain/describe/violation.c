@@ -15,6 +15,7 @@
 #include "verdict/data_words.h"
 #include "verdict/grade_words.h"
 #include "verdict/names.h"
+#include "verdict/test_checks.h"
 
 /* ---- the first screen ---- */
 
@@ -81,7 +82,11 @@ static void violation_screen(struct diagnostic *d, const struct explanation *x, 
 void violation_aside(struct diagnostic *d, const struct verdict *v)
 {
     const char *name = raft_property_names[v->finding->property].name;
-    if (v->is_after_failure)
+    const struct suite_test *t = test_checks_are_several(v->tests) ? v->tests->use[v->finding->cluster].test : NULL;
+    if (v->is_violation_apart && t && v->finding->index)
+        diagnostic_note(d, NOTE_ASIDE, "%s was violated at index %lu in %s (see VERDICT)", name,
+                        (unsigned long)v->finding->index, t->name);
+    else if (v->is_after_failure)
         diagnostic_note(d, NOTE_ASIDE, "%s was violated after this failure (see VERDICT)", name);
     else if (v->is_violation_apart)
         diagnostic_note(d, NOTE_ASIDE, "%s was violated elsewhere in this run (see VERDICT)", name);

@@ -318,12 +318,15 @@ static bool may_share_test(const struct conclusion *c, size_t cluster)
     return false;
 }
 
-/* Lists the violations of the other clusters, and adds the tests that they failed to `explained`. */
-static void violations_add(struct conclusion *c, const struct conclusion_run *run, uint64_t *explained)
+/* Lists the violations of the other clusters, and adds the tests that they failed to `explained`. Returns the test of
+ * `other_violation`, or NULL. A failed test of a suite with a violation says more than an earlier one without. */
+static const struct failure_item *violations_add(struct conclusion *c, const struct conclusion_run *run,
+                                                 uint64_t *explained)
 {
     if (c->kind != CONCLUSION_VIOLATION || !c->verdict.finding)
-        return;
+        return NULL;
 
+    const struct failure_item *subject = NULL;
     struct verdict *v = xmalloc(sizeof *v);
     for (size_t i = 0; i < c->model->clusters; i++) {
         if (i == c->verdict.finding->cluster || !cluster_violation_make(v, c, run, i, GRADE_SEEN))
@@ -335,11 +338,17 @@ static void violations_add(struct conclusion *c, const struct conclusion_run *ru
         *explained |= item_bit(c, item);
         violation_add(c, v, item);
 
-        const bool has_failed_first_test = item == c->failure.item && !subject_precedes(c, run, v);
-        if (c->verdict.is_violation_apart && item && has_failed_first_test)
+        const bool is_first = item == c->failure.item;
+        const bool may_be_subject =
+            is_first ? !subject_precedes(c, run, v) : !subject && test_checks_find(c->verdict.tests, item);
+        if (c->verdict.is_violation_apart && item && may_be_subject) {
+            free(c->verdict.other_violation);
             c->verdict.other_violation = xmemdup(v, sizeof *v);
+            subject = item;
+        }
     }
     free(v);
+    return subject;
 }
 
 /* A broken promise and a violation are two failures. But a workload's lost write stands for a violation, which the same
@@ -569,7 +578,7 @@ void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *ru
     const bool do_tests_count = conclusion_is_red(c) && !c->verdict.has_inside_faults;
     const struct failure_item *test = do_tests_count ? test_explained(c, run) : NULL;
     uint64_t explained = item_bit(c, test);
-    violations_add(c, run, &explained);
+    const struct failure_item *subject = violations_add(c, run, &explained);
     promise_separate(c, run);
     unreadable_add(c, run);
     crashes_add(c, run, do_tests_count);
@@ -578,6 +587,8 @@ void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *ru
     possible_violations_add(c, run);
     if (do_tests_count)
         failed_tests_separate(c);
+    if (subject && subject != c->failure.item)
+        c->item = subject;
 }
 
 void failed_tests_add_cut_off(struct verdict *v)
