@@ -84,7 +84,7 @@ void violation_aside(struct diagnostic *d, const struct verdict *v)
     const char *name = raft_property_names[v->finding->property].name;
     const struct suite_test *t = test_checks_are_several(v->tests) ? v->tests->use[v->finding->cluster].test : NULL;
     if (v->is_violation_apart && t && v->finding->index)
-        diagnostic_note(d, NOTE_ASIDE, "%s was violated at index %lu in %s (see VERDICT)", name,
+        diagnostic_note(d, NOTE_ASIDE, "Raft was violated at index %lu in %s (see VERDICT)",
                         (unsigned long)v->finding->index, t->name);
     else if (v->is_after_failure)
         diagnostic_note(d, NOTE_ASIDE, "%s was violated after this failure (see VERDICT)", name);
