@@ -24,6 +24,7 @@ says '3 passed, 1 skipped; 2 with logs compared, 1 not read'
 has 'five +passed +5 nodes, 4 commits compared'
 has 'plain +passed +not read: DRD saw no node'
 explains 0 0 'rows == ["raft/three passed 3 2", "raft/sized nodes=5, log=0 passed 5 4"]' ./tests munit three five
+explains 0 0 '[.tests[].read] == ["logs", "no_node"]' ./tests munit three plain
 explains 0 0 'rows == ["three test passed 3 2", "five test passed 5 4"]' ./tests nuraft three five
 explains 0 0 '(.tests | length) == 2' sh -c './tests cmocka three five 2>&1 | tee log | sed "s/^/> /"; cat log'
 explains 0 0 '.tests == null' sh -c 'echo "PASS: one"; ./tests none three; echo "PASS: two"; echo "[ PASS ] three"'

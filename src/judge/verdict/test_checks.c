@@ -8,7 +8,10 @@
 #include "raft/rule.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "util/units.h"
 #include "verdict/checked.h"
+
+#define STAMP_LAG (2 * MILLISECOND) /* A runner that waited for a test may have the earlier time: store/causal.h */
 
 static struct test_check *check_of(const struct test_checks *all, const struct suite_test *t)
 {
@@ -21,7 +24,9 @@ static struct test_check *check_of(const struct test_checks *all, const struct s
 /* A node in the runner's own process has exact events. A server's last fact only has a time. */
 static bool is_active_in(const struct suite_test *later, const struct node_fact *last)
 {
-    return last->process == later->runner ? later->begin.event < last->sequence : later->begin.time < last->time;
+    if (last->process == later->runner)
+        return later->begin.event < last->sequence;
+    return later->begin.time + STAMP_LAG < last->time;
 }
 
 static struct cluster_use use_find(const struct suite *suite, const struct verdict *v, size_t cluster)
