@@ -423,8 +423,11 @@ bool action_entry_read(struct action *a, struct value element, uint64_t index, s
     const bool is_read = node_each(a, WORD_entry, entry_fill, e);
     a->locals = outer;
     const struct raft_entry *handed = map_get(&a->nodes->now->handed, handed_key(a->life, e->index));
-    if (handed)
+    if (handed) {
+        const uint64_t term = e->term ?: handed->term; /* The node votes and matches by the term that it keeps. */
         *e = *handed;
+        e->term = term;
+    }
     return is_read;
 }
 

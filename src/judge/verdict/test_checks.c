@@ -8,7 +8,10 @@
 #include "raft/rule.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "util/units.h"
 #include "verdict/checked.h"
+
+#define STAMP_LAG (2 * MILLISECOND) /* A runner that waited for a test may have the earlier time: store/causal.h */
 
 static struct test_check *check_of(const struct test_checks *all, const struct suite_test *t)
 {
@@ -21,7 +24,9 @@ static struct test_check *check_of(const struct test_checks *all, const struct s
 /* A node in the runner's own process has exact events. A server's last fact only has a time. */
 static bool is_active_in(const struct suite_test *later, const struct node_fact *last)
 {
-    return last->process == later->runner ? later->begin.event < last->sequence : later->begin.time < last->time;
+    if (last->process == later->runner)
+        return later->begin.event < last->sequence;
+    return later->begin.time + STAMP_LAG < last->time;
 }
 
 static struct cluster_use use_find(const struct suite *suite, const struct verdict *v, size_t cluster)
@@ -69,7 +74,7 @@ static enum test_reach cluster_reach(const struct verdict *v, size_t cluster)
     size_t logs = 0;
     for (size_t i = c->first_node; i < c->end_node; i++)
         logs += v->model->node[i].cluster == cluster && verdict_member(v, i) && checked_log_sight(v, i) != LOG_UNKNOWN;
-    return logs > 1 ? REACH_LOGS : REACH_NO_LOGS;
+    return logs > 1 || c->compared ? REACH_LOGS : REACH_NO_LOGS;
 }
 
 static void cluster_add(struct test_checks *all, const struct verdict *v, size_t cluster)
