@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replay/mapped.h"
 #include "replay/recorded_by.h"
 #include "trace/slow.h"
 #include "tracer/queue.h"
@@ -35,7 +36,7 @@ struct session {
     struct tracer *tracer;
     struct program *program;
     uint64_t program_key;
-    struct map barren; /* programs without sites, by path */
+    struct map barren; /* programs without sites, by barren_key */
     uint64_t done, total;
 
     struct point *point;
@@ -564,11 +565,28 @@ static bool process_offer(struct session *s, const struct store_process *p, stru
     return offer == OFFER_DONE || s->tracer;
 }
 
+static void file_key_add(void *key, const char *path, uint64_t base, const struct build_id *id)
+{
+    (void)base;
+    (void)id;
+    *(uint64_t *)key = map_pair_key(*(uint64_t *)key, map_text_key(path));
+}
+
+/* A server that refuses its options exits before it loads the module with its Raft. */
+static uint64_t barren_key(const struct session *s, const struct store_process *p)
+{
+    const struct store_process *loader = p;
+    while (loader && loader->forked && loader->parent < loader->number)
+        loader = store_process_find(s->run->process, s->run->processes, loader->parent);
+    uint64_t key = map_text_key(p->exe);
+    mapped_of_process(s->run->store, loader ?: p, file_key_add, file_key_add, &key);
+    return key;
+}
+
 static bool process_probe(struct session *s, const struct store_process *p, struct drd_error *e)
 {
-    const uint64_t key = map_text_key(p->exe);
     const bool is_drd = !p->number || recorded_by_lost_command(s->run->store, p); /* Process 0 holds the faults. */
-    if (is_drd || !p->events || map_get(&s->barren, key))
+    if (is_drd || !p->events || (s->barren.count && map_get(&s->barren, barren_key(s, p))))
         return true;
     s->tracer = process_open(s, p, e);
     if (!s->tracer || (s->client->offer && !process_offer(s, p, e)))
@@ -579,7 +597,7 @@ static bool process_probe(struct session *s, const struct store_process *p, stru
     bool is_done = process_begin(s, p, e);
     s->reader.is_uncached = slow_is_chosen(getenv(SLOW_VARIABLE), "reads");
     if (is_done && !s->points)
-        map_put(&s->barren, key, s);
+        map_put(&s->barren, barren_key(s, p), s);
     else if (is_done && !trace(s, p, e))
         is_done = error_wrap(e, "%s", p->node);
     process_forget(s);
