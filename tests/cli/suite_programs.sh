@@ -42,6 +42,12 @@ for harness in cmocka munit nuraft; do
     sed '/^[A-Z]\{4,\} /,$d' out >screen
     grep -q 'diverges' screen && ! grep -q 'test is.*unnoticed' screen || wrong "$harness: not the failed test's violation"
 done
+# Without --abort-on-failure, NuRaft's harness exits with 0 after a failed test.
+expect 1 "$drd" record --keep failure -o kept.drd -- sh -c './tests nuraft three fails; true'
+expect 0 "$drd" record -o plain.drd -- sh -c './tests nuraft three fails; true'
+expect 0 script -qec "$drd explain plain.drd" /dev/null
+says 'not all of its tests passed'
+
 explains 0 1 '.outcome == "failed"' ./tests cmocka three unnoticed
 expect 1 "$drd" explain run.drd
 says 'The test is "unnoticed", which passed'

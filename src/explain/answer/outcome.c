@@ -22,6 +22,7 @@
 #include "util/text.h"
 #include "verdict/checked.h"
 #include "verdict/names.h"
+#include "verdict/test_checks.h"
 
 #define LABEL_COLUMNS 14 /* "not checked:  " */
 #define NODES_NAMED 5
@@ -136,6 +137,8 @@ static void title_print(const struct page *p)
     const bool has_passed = account_has_passed(v->account);
     if (is_unchecked(v))
         row_print(p, warn, "unchecked", 0, "%s", verdict_unchecked(v));
+    else if (has_passed && v->tests && v->tests->red_units)
+        row_print(p, warn, "warning", 0, "the command exited with 0, but not all of its tests passed");
     else if (has_passed && v->status == VERDICT_NONE && checked_saw_no_log(v))
         row_print(p, warn, "passed", 0, "no property of Raft was violated, but DRD saw no node's log");
     else if (has_passed && v->status == VERDICT_NONE)

@@ -191,6 +191,7 @@ static const struct results_row rows[RESULTS_RUNNERS][ROWS_MOST] = {
         {"[ .... ] %T", 0, ROW_BEGIN, 0},         /* NuRaft */
         {"%A[% PASS% ] %T", 0, ROW_PASS, 0},
         {"%A[% FAIL% ] %T", 0, ROW_FAIL, 0},
+        {"%N tests passed, %C tests failed out of %N (%A)", SHOWS_FAILED | SHOWS_TROUBLE, ROW_NOTHING, 0},
     },
     [BY_MUNIT] = { /* A test's name begins the line that its result ends, unless the test prints in between. */
         {"Running test suite with seed 0x%W", SHOWS_OPENING, ROW_NOTHING, 0},

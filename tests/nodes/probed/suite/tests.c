@@ -103,5 +103,7 @@ int main(int argc, char **argv)
     }
     if (is_munit)
         printf("%d of %d (50%%) tests successful, 0 (0%%) test skipped.\n", passed, argc - 2);
+    if (!strcmp(argv[1], "nuraft") && passed < argc - 2)
+        printf("%d tests passed, %d tests failed out of %d (1 ms)\n", passed, argc - 2 - passed, argc - 2);
     return passed < argc - 2;
 }
