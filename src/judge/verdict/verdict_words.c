@@ -85,13 +85,17 @@ static bool node_has_other_life(const struct raft_finding *f, const struct raft_
     return false;
 }
 
-static uint32_t incarnation_of(const struct verdict *v, uint32_t process)
+/* Without DRD_NODE, each process of a node was recorded as a first incarnation. */
+static uint32_t incarnation_of(const struct verdict *v, const struct raft_witness *w)
 {
-    for (size_t i = 0; i < v->model->processes; i++) {
-        if (v->model->process[i].number == process)
-            return v->model->process[i].incarnation;
+    uint32_t recorded = 0, earlier_firsts = 0;
+    for (const struct raft_process *p = v->model->process; p < v->model->process + v->model->processes; p++) {
+        if (p->number == w->process)
+            recorded = p->incarnation;
+        else if (p->number < w->process && p->node == w->node && !p->forked_from)
+            earlier_firsts += p->incarnation == 1;
     }
-    return 0;
+    return recorded == 1 ? 1 + earlier_firsts : recorded;
 }
 
 /* "s0", "s1 and s2", "s1, s2 and s3" */
@@ -101,7 +105,7 @@ static void print_nodes(const struct verdict *v, const struct raft_finding *f, c
         const struct raft_witness *w = &side->witness[i];
         fprintf(out, "%s%s", i == 0 ? "" : i + 1 == side->witnesses ? " and " : ", ", verdict_node(v, side, w));
         if (!side->id[0] && node_has_other_life(f, w))
-            fprintf(out, " (incarnation %" PRIu32 ")", incarnation_of(v, w->process));
+            fprintf(out, " (incarnation %" PRIu32 ")", incarnation_of(v, w));
     }
 }
 
