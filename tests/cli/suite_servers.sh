@@ -30,12 +30,24 @@ passing='three or restored or five or plain or skips'
         $pytest -k 'unnoticed or fails'
     explains 0 1 '(.cause.text | test("after a restart")) and (.clusters | length) == 1' $pytest -v -k shared
 
+    # A test that damages a node's file breaks no rule. A test that only reads the file excuses nothing.
+    explains 0 2 '[.tests[] | .violation == null and (.not_read | test("file by hand"))] == [true, true]' \
+        $pytest -v -k 'damages or overwrites'
+    explains 0 1 '[.tests[].violation.seen] == [null, true]' $pytest -v -k 'damages or inspects'
+
     expect 0 "$drd" record -o leak.drd -- $pytest -k 'five or leaks'
     expect 0 "$drd" explain leak.drd
     says 'sleep#. after the last test: its own test left it running'
 }
 expect 0 "$drd" record -o early.drd -- sh -c 'sleep 1 >/dev/null 2>&1 & sleep 0.3'
 expect 2 "$drd" explain early.drd
+
+# The nodes are in a module, and the first server exits before it loads that module.
+cc -g -shared -fPIC -o module.so "$sources/server.c"
+cc -o host "$sources/../module_host.c" -ldl
+# shellcheck disable=SC2016 # The inner shell expands it.
+explains 0 0 '[.clusters[].nodes | length] == [2]' \
+    sh -c './host; mkdir data; for id in 1 2; do ./host ./module.so $id data 1 1 7 & done; wait'
 
 # Without a runner. cluster DIRECTORY TERM ID...
 cat >lib <<'END'

@@ -580,6 +580,7 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
             strays_note(&n, &summary->warning);
         succession_mark(&n);
         summary->clusters = clusters_assign(n.life, n.lives);
+        succession_edits_abandon(&n);
         summary->nodes = nodes_count(&n);
         summary->facts = n.facts;
         summary->was_resident = n.was_resident;
@@ -607,15 +608,15 @@ bool probe_finds_test_writes(const struct probe_request *r)
     char state[sizeof "sought"] = "";
     if (!store_fact(r->store, WRITES_FACT, state, sizeof state) || *state)
         return false;
-    if (!programs_ask(r, TEST_QUESTION, has_test_code, NULL, NULL))
-        return false;
 
     struct probe_file *file[FILES_MOST];
     const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, .progress = r->progress};
     enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
     struct nodes n = {&run, file, probe_files_load(r, file, NULL), .mode = mode, .is_accused = r->is_accused};
-    const bool is_read = n.files && nodes_read(&n, r->is_accused, NULL);
-    const bool has_writes = is_read && n.has_test_writes;
+    const bool has_edits = succession_has_edits(&n);
+    const bool is_sought = !has_edits && n.files && programs_ask(r, TEST_QUESTION, has_test_code, NULL, NULL);
+    const bool is_read = is_sought && nodes_read(&n, r->is_accused, NULL);
+    const bool has_writes = has_edits || (is_read && n.has_test_writes);
     if (is_read && !has_writes)
         derived_replace(r->store, DERIVED_NONE, NULL, 0, WRITES_FACT, "sought", NULL);
     nodes_fini(&n);

@@ -234,6 +234,10 @@ void unseen_facts_drop(struct action *a, uint64_t term, bool has_vote);
 const struct suite *nodes_suite(struct nodes *n);
 /* succession.c: sets each life's `is_restarted`, and the unit of each server. Call before clusters_assign. */
 void succession_mark(struct nodes *n);
+/* succession.c: whether a test's runner has changed a file that an accused process has read afterwards. */
+bool succession_has_edits(struct nodes *n);
+/* succession.c: ends the checks of each cluster at the start of such a process. Call after clusters_assign. */
+void succession_edits_abandon(struct nodes *n);
 /* clusters.c: sets each life's `group`, from 1. Returns how many there are. */
 uint32_t clusters_assign(struct life **life, size_t count);
 

@@ -2,6 +2,7 @@
  * started it. clusters.c makes clusters of that. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "probe/nodes.h"
 #include "protocol/storage.h"
@@ -134,4 +135,54 @@ void succession_mark(struct nodes *n)
         return;
     units_assign(n);
     heirs_mark(n);
+}
+
+/* ---- files that a test has changed ---- */
+
+/* By the index of the process. The caller frees the result. */
+static bool *edited_processes_find(struct nodes *n)
+{
+    const struct probe_run *run = n->run;
+    bool *is_edited = xcalloc(run->processes + 1, sizeof *is_edited);
+    struct storage_links links = {0};
+    if (n->is_accused && nodes_suite(n)->tests)
+        storage_links_read(&links, run->store, NULL);
+    for (const struct storage_link *link = links.edit; link < links.edit + links.edits; link++) {
+        const struct store_process *reader = store_process_find(run->process, run->processes, link->reader);
+        const struct suite_test *test = suite_test_at(n->suite, link->reader, 0);
+        if (reader && test && test->runner == link->writer)
+            is_edited[reader - run->process] = n->is_accused[reader - run->process];
+    }
+    storage_links_fini(&links);
+    return is_edited;
+}
+
+bool succession_has_edits(struct nodes *n)
+{
+    bool *is_edited = edited_processes_find(n);
+    const bool has_any = memchr(is_edited, true, n->run->processes) != NULL;
+    free(is_edited);
+    return has_any;
+}
+
+/* Facts have no times here, so a node that runs on across the edit loses its earlier facts too. */
+static void cluster_abandon(struct nodes *n, const struct life *edited)
+{
+    assert(edited->group);
+    for (size_t i = 0; i < n->facts; i++) {
+        const struct life *l = n->fact[i].life;
+        if (l->group == edited->group && !life_has_ended_before(l, edited))
+            n->fact[i].length = 0;
+    }
+    nodes_give_up_test(n, edited, true, "the test changes a node's file by hand");
+}
+
+void succession_edits_abandon(struct nodes *n)
+{
+    bool *is_edited = edited_processes_find(n);
+    for (size_t i = 0; i < n->lives; i++) {
+        if (n->life[i]->group && is_edited[n->life[i]->process - n->run->process])
+            cluster_abandon(n, n->life[i]);
+    }
+    free(is_edited);
 }

@@ -1,11 +1,14 @@
 #include "protocol/storage.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "flow/flow.h"
+#include "flow/flow_lookup.h"
+#include "trace/numbers.h"
 #include "util/map.h"
 #include "store/redact.h"
 #include "util/alloc.h"
@@ -17,6 +20,7 @@ struct stored_file {
     char *path;
     uint32_t writer[WRITERS_KEPT]; /* the latest first; 0 if unused */
     uint32_t syncer;               /* the latest; 0: none */
+    uint32_t editor;               /* has changed it last, and did not create it; 0: none */
 };
 
 struct storage_pass {
@@ -90,10 +94,27 @@ static void open_file_own(struct storage_pass *pass, struct flow_file *file, uin
     file_own(pass, file->path, process);
 }
 
+static void edit_see(struct storage_pass *pass, const char *path, uint32_t process)
+{
+    struct stored_file *file = map_get(&pass->files, map_text_key(path));
+    if (file && (file->writer[0] != process || file->writer[1]))
+        file->editor = process;
+}
+
+static void edit_link(struct storage_links *links, struct storage_link link)
+{
+    const struct storage_link *last = links->edits ? &links->edit[links->edits - 1] : NULL;
+    const bool is_repeated = last && last->writer == link.writer && last->reader == link.reader;
+    if (link.writer && link.writer != link.reader && !is_repeated)
+        *ARRAY_ADD(links->edit, links->edits) = link;
+}
+
 static void on_written(void *context, const struct flow_write *write)
 {
-    if (write->file->named)
-        open_file_own(context, write->file, write->done.process);
+    if (!write->file->named)
+        return;
+    open_file_own(context, write->file, write->done.process);
+    edit_see(context, write->file->path, write->done.process);
 }
 
 static void on_read(void *context, const struct flow_read *read)
@@ -109,6 +130,7 @@ static void on_read(void *context, const struct flow_read *read)
             *ARRAY_ADD(pass->links->link, pass->links->count) = link;
     }
     heir_see(pass, read->file->path, read->at.process);
+    edit_link(pass->links, (struct storage_link){file ? file->editor : 0, read->at.process});
     if (!read->read_only) /* Writes through a shared mapping show in no system call. */
         open_file_own(pass, read->file, read->at.process);
 }
@@ -131,8 +153,12 @@ static void on_removed(void *context, const char *path, const struct flow_at *at
 
 static void on_resized(void *context, struct flow_file *file, uint64_t size, const struct flow_at *at)
 {
-    if (size || !file->named)
+    if (!file->named)
         return;
+    if (size) {
+        edit_see(context, file->path, at->process);
+        return;
+    }
     file->user = NULL;
     on_removed(context, file->path, at);
 }
@@ -177,6 +203,15 @@ static void on_renamed(void *context, const char *from, const char *to, const st
     free(inside);
 }
 
+/* The flow reports only the truncation of an open file. */
+static void truncation_see(struct storage_pass *pass, struct flow *flow, const struct trace_event *event)
+{
+    char *path = event->result ? NULL : flow_lookup_path(flow, event->process, AT_FDCWD, event->input[0]);
+    if (path)
+        edit_see(pass, path, event->process);
+    free(path);
+}
+
 static bool streams_read(struct storage_pass *pass, struct store *run, struct drd_error *e)
 {
     const struct flow_handler handler = {.context = pass,
@@ -193,6 +228,8 @@ static bool streams_read(struct storage_pass *pass, struct store *run, struct dr
     while (more > 0 && (more = timeline_next(timeline, &event, e)) > 0) {
         if (flow_wants(event.code))
             flow_event(flow, &event);
+        if (event.code == SYS_truncate)
+            truncation_see(pass, flow, &event);
     }
     timeline_close(timeline);
     flow_destroy(flow);
@@ -256,5 +293,6 @@ void storage_links_fini(struct storage_links *links)
 {
     free(links->link);
     free(links->heir);
+    free(links->edit);
     *links = (struct storage_links){0};
 }

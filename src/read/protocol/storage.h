@@ -17,6 +17,9 @@ struct storage_links {
      * messages. A redacted run has none of these. */
     struct storage_link *heir;
     size_t heirs;
+    /* The `writer` has changed another process's file in place, and the `reader` has read the result. */
+    struct storage_link *edit;
+    size_t edits;
     bool is_known; /* false for a redacted run that does not store its links */
 };
 

@@ -49,6 +49,29 @@ def test_fails(tmp_path):
     assert os.listdir(tmp_path) == []
 
 
+# The damage leaves the node its id, term and vote.
+def test_damages(tmp_path):
+    run([1], tmp_path, 2)
+    os.truncate(tmp_path / "1", 12)
+    run([1], tmp_path, 3, {1: 8})
+
+
+def test_overwrites(tmp_path):
+    run([1], tmp_path, 2)
+    with open(tmp_path / "1", "r+b") as file:
+        file.seek(12)
+        file.write(bytes(200))
+    run([1], tmp_path, 3, {1: 8})
+
+
+def test_inspects(tmp_path, monkeypatch):
+    run([1], tmp_path, 2)
+    with open(tmp_path / "1", "r+b") as file:
+        file.read()
+    monkeypatch.setenv("FORGETS", "1")
+    run([1], tmp_path, 3, {1: 8})
+
+
 def test_leaks():
     subprocess.Popen(["sleep", "3"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     subprocess.run(["sleep", "0.3"], check=True)
