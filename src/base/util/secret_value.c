@@ -190,9 +190,18 @@ static size_t first_assignment(const char *text, size_t length)
     return at;
 }
 
+/* Probes ask this about each entry at each sample, and an entry may have megabytes. */
 bool secret_may_be_in(const char *text, size_t length)
 {
-    return first_assignment(text, length) < length || memmem(text, length, "://", strlen("://"));
+    const char *end = text + length;
+    for (const char *sign = "=:"; length && *sign; sign++) {
+        for (const char *p = text; (p = memchr(p, *sign, (size_t)(end - p))) != NULL; p++) {
+            const bool is_url = end - p > 2 && !memcmp(p, "://", strlen("://"));
+            if (is_url || assigns_secret(text, length, (size_t)(p - text)))
+                return true;
+        }
+    }
+    return false;
 }
 
 struct span {
