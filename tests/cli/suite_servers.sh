@@ -34,6 +34,8 @@ passing='three or restored or five or plain or skips'
     explains 0 2 '[.tests[] | .violation == null and (.not_read | test("file by hand"))] == [true, true]' \
         $pytest -v -k 'damages or overwrites'
     explains 0 1 '[.tests[].violation.seen] == [null, true]' $pytest -v -k 'damages or inspects'
+    expect 1 "$drd" explain --no-source --no-passing run.drd
+    says 'incarnation 2'
 
     expect 0 "$drd" record -o leak.drd -- $pytest -k 'five or leaks'
     expect 0 "$drd" explain leak.drd
