@@ -10,6 +10,7 @@
 #include "stall/stall.h"
 #include "util/text.h"
 #include "verdict/names.h"
+#include "verdict/test_checks.h"
 
 const char *stall_title(const struct stall *s)
 {
@@ -134,7 +135,9 @@ void diagnostic_add_outage(struct diagnostic *d, const struct verdict *v)
     if (!v->stalls || stall_is_unfounded(v->stalls->item, v->model))
         return;
     stall_lead(v, v->stalls->item, cause);
-    diagnostic_note(d, NOTE_HARM, "At the end: %s%s%s", stall_headline(v, v->stalls->item, headline), *cause ? " " : "",
+    /* In a suite, the stall may be another test's. It must not take the row that names the failed test. */
+    const enum diagnostic_note_kind kind = test_checks_are_several(v->tests) ? NOTE_DETAIL : NOTE_HARM;
+    diagnostic_note(d, kind, "At the end: %s%s%s", stall_headline(v, v->stalls->item, headline), *cause ? " " : "",
                     cause);
 }
 
