@@ -52,6 +52,12 @@ done
 expect 1 "$drd" simulate -o aborted.drd -- ./tests munit three fails
 expect 1 "$drd" triage aborted.drd
 says '1 run, 1 failure'
+# Without --abort-on-failure, NuRaft's harness exits with 0 after a failed test.
+expect 1 "$drd" record --keep failure -o kept.drd -- sh -c './tests nuraft three fails; true'
+expect 0 "$drd" record -o plain.drd -- sh -c './tests nuraft three fails; true'
+expect 0 script -qec "$drd explain plain.drd" /dev/null
+says 'not all of its tests passed'
+
 explains 0 1 '.outcome == "failed"' ./tests cmocka three unnoticed
 expect 1 "$drd" explain run.drd
 says 'The test is "unnoticed", which passed'
