@@ -82,7 +82,7 @@ static bool payload_exists(struct store *s, const uint8_t key[16], bool *exists,
 }
 
 /* In the place of its content, a payload of several parts has this and their keys. No piece that zstd made begins so. */
-static const uint8_t parts_magic[8] = "DRDparts";
+static const uint8_t parts_magic[8] = {'D', 'R', 'D', 'p', 'a', 'r', 't', 's'};
 
 static bool payload_put(struct store *s, const uint8_t key[16], const uint8_t *data, size_t length, struct drd_error *e);
 

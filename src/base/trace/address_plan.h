@@ -14,7 +14,7 @@
 #define BREAK_BEGIN 0x560000000000ul
 #define BREAK_END 0x567000000000ul
 #define LOADER_PLACE 0x7e8000000000ul
-#define TRAMPOLINES_PLACE 0x7e8000380000ul /* behind the loader itself: hot.ld */
+#define TRAMPOLINES_PLACE 0x7e8000390000ul /* behind the loader itself: hot.ld */
 #define VDSO_PLACE 0x7e80003a0000ul
 #define SLOTS_PLACE 0x7e80003c0000ul
 #define INTERPRETER_PLACE 0x7e8011000000ul

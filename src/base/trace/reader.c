@@ -18,7 +18,7 @@ struct cursor {
 
 static bool cursor_take_any(struct cursor *c, int64_t *number, struct trace_bytes *bytes)
 {
-    struct unpack u;
+    struct unpack u = {};
     const uint8_t *start = c->p;
     const uint8_t *next = c->left ? unpack_next(start, c->end, &u) : NULL;
     if (!next)

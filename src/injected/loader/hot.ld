@@ -14,5 +14,5 @@ SECTIONS
 }
 INSERT BEFORE .bss;
 
-ASSERT(_end <= 0x7e8000380000, "the loader reaches into TRAMPOLINES_PLACE of loader.h")
+ASSERT(_end <= 0x7e8000390000, "the loader reaches into TRAMPOLINES_PLACE of address_plan.h")
 ASSERT(shim_gate_end - shim_gate_begin == 4096, "the gate is one page in each build")

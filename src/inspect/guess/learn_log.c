@@ -109,7 +109,7 @@ static void base_learn(const struct learning *l)
 {
     const struct samples *s = l->s;
     struct learned *out = l->out;
-    int64_t slip = 0, own_slip;
+    int64_t slip = 0, own_slip = 0;
     long best = 0;
     EACH_FIELD (s, f) {
         const long score = may_be_base(l, f) ? base_score(l, f, &own_slip) : 0;

@@ -13,7 +13,7 @@
 static bool is_utf16(const char *path)
 {
     FILE *file = fopen(path, "re");
-    char start[2] = "  ";
+    char start[2] = {};
     const bool has_start = file && fread(start, 1, sizeof start, file) == sizeof start;
     if (file)
         fclose(file);
