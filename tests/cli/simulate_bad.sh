@@ -109,6 +109,7 @@ cat >ring.c <<'END'
 #include <linux/io_uring.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 int main(int argc, char **argv)
@@ -119,6 +120,8 @@ int main(int argc, char **argv)
         return 0;
     if (argc > 1 && !strcmp(argv[1], "aborts"))
         abort();
+    if (argc > 1 && !strcmp(argv[1], "polls"))
+        return 4 + epoll_ctl(epoll_create1(0), EPOLL_CTL_ADD, epoll_create1(0), &(struct epoll_event){EPOLLIN});
     return argc > 1 ? 0 : 3;
 }
 END
@@ -128,6 +131,8 @@ if $cc -o ring ring.c 2>cc.err; then
     ends 125 'drd: ring (process 10*) asked for io_uring, was refused, and ended with signal 6: *' $simulate -- sh -c './ring aborts; exit 0'
     rm -f new.drd
     expect 0 $simulate -- ./ring falls back
+    rm -f new.drd
+    expect 4 $simulate -- ./ring polls # and fails for its own reasons
 else
     echo "no linux/io_uring.h here: not looked at"
 fi

@@ -82,7 +82,7 @@ static int joined(int type, const char *port, bool serves)
 
 static void give(int type, const char *port)
 {
-    for (int n = 0, s = -1;; n++, nap(type == SOCK_DGRAM ? 1 : 10)) {
+    for (int s = -1;; nap(type == SOCK_DGRAM ? 1 : 10)) {
         double now = clock_ms(CLOCK_MONOTONIC);
         if (s < 0 && (s = joined(type, port, false)) < 0)
             printf("%.3f send connect %s\n", now, strerrorname_np(errno));

@@ -128,7 +128,7 @@ struct process {
     char *program;               /* path, absolute */
     uint32_t umask;
     uint64_t started;
-    uint64_t refused;            /* when it was refused io_uring, 0: it was not */
+    uint64_t refused;            /* when it was refused io_uring; 0: it was not, or has used epoll since */
     uint64_t pending;
     struct sent *sent;           /* the pending signals, to its threads too: signals.c */
     int stopped, stop_untold;    /* by this signal, 0 not; and nobody has waited for it yet */

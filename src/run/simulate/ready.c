@@ -230,6 +230,7 @@ static long set_change(struct machine *m, struct task *t)
 {
     struct file *f = file_of(t, t->arg[0]), *target = file_of(t, t->arg[2]);
     struct epoll_event event = {0};
+    t->process->refused = 0; /* libuv asks for io_uring, and falls back to epoll. */
     if (!f || !target)
         return -EBADF;
     if (f->kind != &file_set || f == target)

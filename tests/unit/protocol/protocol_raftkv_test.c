@@ -269,7 +269,8 @@ static uint64_t sum(uint64_t before, const void *bytes, size_t length)
 /* A log of no-ops of term 2 after `base`, up to `last`. Returns its length. */
 static size_t log_make(uint8_t *out, uint64_t base, uint64_t last)
 {
-    struct file_log head = {.magic = FILE_LOG_MAGIC, .version = WIRE_VERSION, .base_index = base, .base_term = base ? 2 : 0};
+    struct file_log head = {.version = WIRE_VERSION, .base_index = base, .base_term = base ? 2 : 0};
+    memcpy(head.magic, FILE_LOG_MAGIC, sizeof head.magic);
     size_t length = sizeof head;
     head.checksum = sum(14695981039346656037ull, &head, sizeof head);
     memcpy(out, &head, sizeof head);
