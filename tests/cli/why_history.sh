@@ -70,10 +70,11 @@ holds "$terms_agree" show "$step" --fields
 sampled=$("$drd" log | awk -F '[@.]' '/is candidate/ { event = $2 } END { print event }')
 holds "$terms_agree" show "raft.test#1@$((sampled - 1))" --fields
 
-# A later test has nodes of the same names, and they are meant. With this plan, the first test passes.
+# A later test has nodes of the same names, and they are meant unless an earlier test has failed.
 half=$(($(echo "${step#*@}" | cut -d . -f 1) / 2))
-echo 'simulator 3' >plan
-"$drd" simulate --seed 1 --plan plan -- ./raft.test -test.count 2 >out 2>err || true
+for seed in $(seq 30); do
+    ! "$drd" simulate --seed "$seed" -- ./raft.test -test.count 2 >out 2>err || break
+done
 holds "(.history.rows[0].hit.sequence > $half) and any(.notes[]; startswith(\"Several groups\"))" why n1 currentTerm
 holds ".history.rows[0].hit.sequence < $half" why "n1@$half" currentTerm
 leave
