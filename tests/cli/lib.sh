@@ -39,6 +39,12 @@ enter_project() {
     cd "$scratch/project"
 }
 
+# python_find [MODULE]: prints the path of the default Python, or of Debian's if only that has the module.
+# The python3 in PATH may be a version manager's script, which would become a part of each recording.
+python_find() {
+    python3 -c "import sys, ${1:-sys}; print(sys.executable)" 2>/dev/null || echo /usr/bin/python3
+}
+
 left_behind() { find "$scratch/spool" "$scratch/tmp" -mindepth 1; }
 
 # expect STATUS COMMAND...: leaves out and err.

@@ -6,8 +6,8 @@
 [ "$(uname -m)" = x86_64 ] || exit 77
 here=$(cd "$(dirname "$0")/watch_python" && pwd)
 hook=$1/drd_python.zip
-python=${3:-/usr/bin/python3}
 . "$(dirname "$0")/lib.sh"
+python=${3:-$(python_find)}
 export DRD_STORE="$scratch/store" PYTHONDONTWRITEBYTECODE=1
 enter_project
 
@@ -24,6 +24,28 @@ for shape in "$here"/shapes/*.py; do
     hooked "$(cat out)" "$shape"
 done
 hooked guess "$here/limits.py"
+
+# Python 3.15 has lazy imports, unpacking in comprehensions, and frozendict. The hook must not trigger a lazy import.
+if "$python" -c 'import sys; sys.exit(sys.version_info < (3, 15))'; then
+    cat >newest.py <<'END'
+import sys, lines
+lazy import absent as CONFIG
+lazy from absent import LEADER
+
+class Node[Command]:
+    def __init__(self) -> None:
+        self.id, self.peers = 1, frozendict({2: "b", 3: "c"})
+        self.term, self.voted_for, self.role, self.commit_index, self.log = 1, None, "leader", 0, []
+
+    def add[Key](self, *parts: dict[Key, Command]) -> None:
+        self.log.append(frozendict(term=self.term, command=frozendict({**part for part in parts})))
+
+Node().add({"x": 1}, {"y": 2})
+print(lines.problems, lines.best(lines.nodes[1], "members")[1], lines.lines[-1]["log"], lines.lines[-1]["at"])
+END
+    hooked guess newest.py
+    says "^\[\] \[2, 3\] \[\[1, \{'e.command': '\{x: 1, y: 2\}'\}\]\] .* line 11, in add"
+fi
 
 file='1 node r Replica
 2 let words = e.split()
@@ -56,7 +78,7 @@ misfit 's/words\[2\]/words[3]/' 'line 10: IndexError'
 
 # Under pytest, a Raft may be in the test's own file.
 { cat "$here/library.py" && printf '\n\ndef test_node():\n    import lines\n    assert Node("a") and lines.nodes\n'; } >test_node.py
-expect 0 env PYTHONPATH="$hook:$here" DRD_WATCH_STATE=guess /usr/bin/python3 -m pytest -q -p no:cacheprovider test_node.py
+expect 0 env PYTHONPATH="$hook:$here" DRD_WATCH_STATE=guess "$(python_find pytest)" -m pytest -q -p no:cacheprovider test_node.py
 
 # The program prints the same with the hook. Its own sitecustomize runs, and its .pyc files stay the same.
 mkdir site-packages

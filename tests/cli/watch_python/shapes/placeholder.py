@@ -1,4 +1,6 @@
-"""Private names, numbers with named constants, and tuples after a placeholder. Snapshots keep a placeholder."""
+"""Private names, numbers with named constants, and tuples after a placeholder. Snapshots keep a placeholder.
+
+Annotations and `super()` in a method without a write affect how Python compiles the other methods."""
 
 from story import play
 
@@ -14,7 +16,10 @@ class Server:
         self.__log = [(None, 0)]
         self.__commitIndex = self.__lastIncludedIndex = 0
 
-    def campaign(self):
+    def __repr__(self) -> str:
+        return "Raft " + super().__repr__()
+
+    def campaign(self) -> None:
         self.__currentTerm += 1
         self.__votedFor = self.__whoami
         self.__state = CANDIDATE
@@ -34,7 +39,7 @@ class Server:
     def cut(self, index):
         del self.__log[index:]
 
-    def advance(self, index):
+    def advance(self, index: int) -> None:
         self.__commitIndex = index
 
     def compact(self, index):

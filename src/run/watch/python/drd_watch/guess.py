@@ -5,7 +5,8 @@ from __future__ import annotations
 import sys
 
 from . import names, package_of
-from .objects import COLLECTIONS, SCALARS, Module, address, deque, fields_of, id_of, is_a, layout_of, number_of, role_of
+from .objects import COLLECTIONS, DICTS, SCALARS, Module, deque
+from .objects import address, fields_of, id_of, is_a, layout_of, number_of, role_of
 from .shape import Line, Shape
 
 TYPE_CHECKING = False
@@ -92,7 +93,7 @@ def fits(kind: str, found: Found) -> bool:
     if kind == "id":
         return id_of(value) is not None
     if kind == "members":
-        return is_a(value, (*COLLECTIONS, dict))
+        return is_a(value, (*COLLECTIONS, *DICTS))
     return is_indexed(value) if kind == "log" else number_of(value) is not None
 
 
@@ -208,7 +209,7 @@ def scope_of(node: Any) -> dict[str, Any]:
 
 
 def lists_one_of(value: Any, ids: list[Any]) -> bool:
-    if type(value) not in (list, tuple, set, frozenset, dict) or not 1 < len(value) <= MAX_MEMBERS:
+    if type(value) not in (list, tuple, set, frozenset, *DICTS) or not 1 < len(value) <= MAX_MEMBERS:
         return False
     members = [id_of(item) for item in list(value)]
     return None not in members and any(own in members for own in ids)

@@ -4,6 +4,7 @@ That rules out `getattr`, `str`, `==` and even `isinstance`, which may call a pr
 
 from __future__ import annotations
 
+import builtins
 import sys
 from _codecs import escape_encode  # type: ignore
 from _collections import deque as deque  # type: ignore
@@ -19,6 +20,7 @@ Module = type(sys)
 Slot = type(vars(slice)["start"])
 BuiltinGetter = type(vars(type)["__name__"])
 COLLECTIONS = (list, tuple, deque, set, frozenset)
+DICTS = (dict, vars(builtins).get("frozendict", dict))  # Since Python 3.15. It is no subclass of dict.
 SCALARS = (int, float, str, bytes, bytearray, type(None))
 MAX_TEXT = 80
 MAX_DEPTH = 6  # ends the cycles in a command
@@ -59,6 +61,11 @@ def is_a(value: object, classes: Any) -> bool:
     return issubclass(type(value), classes)
 
 
+def dict_base(value: object) -> Any:
+    """Returns the built-in class whose methods read this dict."""
+    return dict if is_a(value, dict) else DICTS[1]
+
+
 def is_default(name: str, value: object) -> bool:
     if not names.kind_of(name) or name.isupper() or is_a(value, type):
         return False
@@ -72,8 +79,8 @@ def layout_of(thing: object) -> Layout:
 
 def fields_of(thing: Any) -> dict[str, Any]:
     """Returns the attributes of an object, or the items of a dict whose keys are strings."""
-    if is_a(thing, dict):
-        return {key: value for key, value in list(dict.items(thing)) if type(key) is str}
+    if is_a(thing, DICTS):
+        return {key: value for key, value in list(dict_base(thing).items(thing)) if type(key) is str}
     layout = layout_of(thing)
     if layout.is_protobuf:
         return {item.name: getattr(thing, item.name) for item in thing.DESCRIPTOR.fields}
@@ -91,8 +98,8 @@ def field(thing: Any, name: str) -> Any:
     key = plain_fields.get((type(thing), name))
     if key:
         return get_attribute(thing, key)
-    if is_a(thing, dict) and dict.__contains__(thing, name):
-        return dict.__getitem__(thing, name)
+    if is_a(thing, DICTS) and dict_base(thing).__contains__(thing, name):
+        return dict_base(thing).__getitem__(thing, name)
     layout = layout_of(thing)
     if layout.is_protobuf:
         return getattr(thing, name)
@@ -102,7 +109,7 @@ def field(thing: Any, name: str) -> Any:
             is_hidden = any(key in space for space in layout.spaces) and key not in {**layout.slots, **layout.defaults}
             if is_hidden:
                 return own[key]  # The class has a property of this name.
-            if not is_a(thing, dict):
+            if not is_a(thing, DICTS):
                 plain_fields[type(thing), name] = key
             return get_attribute(thing, key)
     raise AttributeError(name)
@@ -111,7 +118,7 @@ def field(thing: Any, name: str) -> Any:
 def items_of(collection: Any) -> list[Any]:
     """Iterates as the built-in base class does."""
     base: Any
-    for base in (*COLLECTIONS, dict):
+    for base in (*COLLECTIONS, *DICTS):
         if issubclass(type(collection), base):
             return list(base.__iter__(collection))
     raise TypeError("not a collection")
@@ -130,7 +137,7 @@ def id_of(value: Any) -> int | str | None:
         return text_of(value).replace(" ", "_") or None
     if is_a(value, (tuple, list)):
         return ":".join(map(text_of, items_of(value))).translate({32: "_", 1: None, 2: None}) or None
-    fields = fields_of(value) if is_a(value, dict) or layout_of(value).is_program else {}
+    fields = fields_of(value) if is_a(value, DICTS) or layout_of(value).is_program else {}
     if type(value).__name__ == "UUID":
         return "%032x" % fields["int"]
     ids = [name for name in fields if names.kind_of(name) == "id" and is_a(fields[name], (int, str, tuple))]
@@ -176,9 +183,9 @@ def content_of(value: Any, depth: int) -> str:
     if is_a(value, COLLECTIONS) or type(value).__name__.startswith("Repeated") and "google" in type(value).__module__:
         items = [content_of(item, depth + 1) for item in (items_of(value) if is_a(value, COLLECTIONS) else value)]
         return "[%s]" % ", ".join(sorted(items) if is_a(value, (set, frozenset)) else items)
-    if not is_a(value, dict) and not layout.is_program and not layout.is_protobuf:
+    if not is_a(value, DICTS) and not layout.is_program and not layout.is_protobuf:
         return UNREAD  # such as a socket, a future or a function
-    pairs = list(dict.items(value) if is_a(value, dict) else fields_of(value).items())
+    pairs = list(dict_base(value).items(value) if is_a(value, DICTS) else fields_of(value).items())
     return "{%s}" % ", ".join(sorted(content_of(k, depth + 1) + ": " + content_of(v, depth + 1) for k, v in pairs))
 
 

@@ -11,7 +11,7 @@ import gc
 import sys
 from _io import open_code  # type: ignore
 
-from . import CodeType, names, names_in
+from . import CodeType, names
 from .objects import address
 
 TYPE_CHECKING = False
@@ -260,31 +260,6 @@ def exchange(old: CodeType, new: CodeType, sites: list[Any], replaced: dict[int,
             set_constant(old, position, watched)
 
 
-def idle_functions(code: CodeType, wanted: dict[str, set[str]]) -> list[int]:
-    """Returns the first lines of the functions and methods that use no wanted name."""
-    lines = []
-    for inner in code.co_consts:
-        if type(inner) is CodeType and not inner.co_flags & IS_FUNCTION:
-            lines += idle_functions(inner, wanted)
-        elif type(inner) is CodeType and inner.co_name.isidentifier():
-            used = map(names.unmangled, [*names_in(inner), *inner.co_varnames])
-            lines += [inner.co_firstlineno] if wanted.keys().isdisjoint(used) else []
-    return lines
-
-
-def without_functions(source: bytes, first_lines: list[int]) -> bytes:
-    """Empties these functions, because parsing is most of the hook's cost. Odd indentation can break the syntax."""
-    lines = source.splitlines()
-    for first in first_lines:
-        text = lines[first - 1].lstrip()
-        indent = lines[first - 1][: -len(text)]
-        if text.startswith((b"def ", b"async def ")) and text.endswith(b":"):
-            lines[first - 1], number = indent + b"pass", first
-            while number < len(lines) and (lines[number].startswith(indent + b" ") or not lines[number].strip()):
-                lines[number], number = b"", number + 1
-    return b"\n".join(lines)
-
-
 def compiled(source: bytes, path: str, rewriter: Rewriter) -> CodeType | None:
     """Returns None if the source has no site."""
     # Python has already printed the compiler's warnings.
@@ -306,11 +281,8 @@ def rewrite(
     """Rewrites the functions that the module will define. Returns each old code with its new code, by address."""
     with open_code(module.co_filename) as file:
         source = file.read()
-    try:
-        short = without_functions(source, [] if has_getters else idle_functions(module, wanted))
-        new = compiled(short, module.co_filename, rewriter := Rewriter(short, wanted, has_getters, site))
-    except (SyntaxError, IndexError):
-        new = compiled(source, module.co_filename, rewriter := Rewriter(source, wanted, has_getters, site))
+    rewriter = Rewriter(source, wanted, has_getters, site)
+    new = compiled(source, module.co_filename, rewriter)
     replaced: dict[int, Any] = {}
     if new:
         exchange(module, new, rewriter.sites, replaced)
