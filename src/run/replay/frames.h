@@ -40,7 +40,7 @@ static inline bool replay_frame_is_library(const struct replay_frame *f)
 size_t replay_frames_native(const struct replay_frame *frame, size_t frames);
 
 /* The stack of the thread that makes event `sequence` of `process`, innermost first: without DRD's own frames, without those of
- * libc (or Go's library) above the first that is not libc's, with the functions that the compiler put inline. Of a CPython (3.11 to 3.14)
+ * libc (or Go's library) above the first that is not libc's, with the functions that the compiler put inline. Of a CPython (3.11 to 3.15)
  * its Python frames. In a JVM, the Java frames follow the native ones, without the JDK's own.
  * Kept frames are given without looking at the programs. `note` says in one line why there are none, or what
  * would give their lines, else "". Takes ten seconds at most. False only for a damaged run file and the like. */

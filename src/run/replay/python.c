@@ -193,7 +193,7 @@ void stack_python(struct stack *s, const struct stack_process *p, const struct s
     if (version >> 16 > 0x030c && !stack_read(p, symbol->runtime, says, sizeof says))
         return;
     if (!is_known || !python_layout((uint16_t)(version >> 16), says, &py.at)) {
-        snprintf(s->note, sizeof s->note, "frames of the interpreter: Python frames require CPython 3.11 to 3.14");
+        snprintf(s->note, sizeof s->note, "frames of the interpreter: Python frames require CPython 3.11 to 3.15");
         return;
     }
     uint64_t thread = thread_find(&py);

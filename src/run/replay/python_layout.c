@@ -4,6 +4,7 @@
  * version. */
 #include "replay/python_layout.h"
 
+#include <assert.h>
 #include <string.h>
 
 /* Of a code object: an int, and a pointer behind it, stand before the instructions. */
@@ -54,14 +55,16 @@ static const struct python_layout fixed[] = {
      .text_compact = 56},
 };
 
-/* In words: where each group of the interpreter's own table begins, with the size of what it describes. */
+/* In words: where each group of the interpreter's own table begins, with the size of what it describes.
+ * `thread_id` is a position within the thread's group. */
 static const struct {
     uint16_t version;
-    uint8_t interpreter, thread, frame, code;
-} tables[] = {{0x030d, 6, 19, 28, 34}, {0x030e, 6, 22, 31, 39}};
+    uint8_t interpreter, thread, thread_id, frame, code;
+} tables[] = {{0x030d, 6, 19, 5, 28, 34}, {0x030e, 6, 22, 5, 31, 39}, {0x030f, 6, 22, 8, 39, 47}};
 
 static struct python_layout take_table(const uint64_t *says, size_t which)
 {
+    assert(tables[which].code + 9 < PYTHON_SAYS);
     const uint64_t *interpreter = says + tables[which].interpreter, *thread = says + tables[which].thread;
     const uint64_t *frame = says + tables[which].frame, *code = says + tables[which].code;
     return (struct python_layout){
@@ -71,7 +74,7 @@ static struct python_layout take_table(const uint64_t *says, size_t which)
         .interpreter_threads = interpreter[3],
         .thread_next = thread[2],
         .thread_frame = thread[4],
-        .thread_id = thread[5],
+        .thread_id = thread[tables[which].thread_id],
         .frame_previous = frame[1],
         .frame_code = frame[2],
         .frame_instruction = frame[3],

@@ -1,4 +1,4 @@
-/* Where the parts of CPython's objects lie, by its version: 3.11 to 3.14. */
+/* Where the parts of CPython's objects lie, by its version: 3.11 to 3.15. */
 #ifndef DRD_REPLAY_PYTHON_LAYOUT_H
 #define DRD_REPLAY_PYTHON_LAYOUT_H
 
@@ -26,7 +26,7 @@ struct python_layout {
 #define PYTHON_CODE 256
 
 /* The first words of _PyRuntime, which say of 3.13 and later what lies where: _Py_DebugOffsets. */
-#define PYTHON_SAYS 56
+#define PYTHON_SAYS 57
 
 /* False for a version that is not known, and for one without the interpreter's lock, whose frames are others. */
 bool python_layout(uint16_t version, const uint64_t says[PYTHON_SAYS], struct python_layout *out);

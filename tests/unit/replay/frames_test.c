@@ -71,6 +71,27 @@ static void layouts_of_python(void **state)
     assert_false(python_layout(0x030e, says, &at));
 }
 
+/* The table of 3.15.1, in which the thread's id has moved. */
+static void layout_of_python_3_15(void **state)
+{
+    (void)state;
+    struct python_layout at;
+    uint64_t says[PYTHON_SAYS] = {
+        0, 0x030f01f0, 0, 346568, 912, 936,
+        226240, 7272, 7264, 7336, 7352, 7400, 7592, 7576, 7584, 16, 7736, 0, 7752, 7744, 7944, 0, /* interpreter */
+        888, 0, 8, 16, 72, 80, 88, 96, 176, 184, 256, 32, 36, 40, 136, 288,                       /* thread */
+        0, 88, 8, 0, 56, 80, 74, 64, 0,                                                           /* exception, frame */
+        216, 112, 120, 128, 136, 68, 52, 96, 104, 208,                                            /* code */
+    };
+    memcpy(says, "xdebugpy", 8);
+    assert_true(python_layout(0x030f, says, &at));
+    assert_int_equal(at.thread_id, 176);
+    assert_int_equal(at.frame_owner, 74);
+    assert_int_equal(at.code_first_traceable, 192);
+    says[1] = 0x031000f0;
+    assert_false(python_layout(0x0310, says, &at));
+}
+
 /* Whatever stands there, it is not read past its end: the sanitizers watch. */
 static void lines_of_noise(void **state)
 {
@@ -236,6 +257,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lines_of_python), cmocka_unit_test(layouts_of_python), cmocka_unit_test(lines_of_noise),
+        cmocka_unit_test(layout_of_python_3_15),
         cmocka_unit_test(what_is_kept_is_given), cmocka_unit_test(where_a_node_acts), cmocka_unit_test(hostile_tables),
     };
     return cmocka_run_group_tests(tests, enter, leave);
