@@ -188,10 +188,10 @@ static void mark_read(struct store *s, const struct store_process *process, size
     free(text);
 }
 
-static uint32_t key_of(const struct failure_item *item)
+static uint32_t key_of(const struct failure_item *item, const char *test)
 {
     const uint64_t place = XXH3_64bits_withSeed(item->file, strlen(item->file), item->line);
-    return (uint32_t)XXH3_64bits_withSeed(item->test, strlen(item->test), place);
+    return (uint32_t)XXH3_64bits_withSeed(test, strlen(test), place);
 }
 
 /* NULL after the last item that can get a fingerprint. */
@@ -209,7 +209,9 @@ static struct failure_item *item_at(const struct failure *f, size_t i)
 static uint32_t stored_mark(const char *stored, const struct failure_item *item, char sign)
 {
     char key[sizeof "01234567="];
-    snprintf(key, sizeof key, "%08x%c", key_of(item), sign);
+    snprintf(key, sizeof key, "%08x%c", key_of(item, item->test), sign);
+    if (!strstr(stored, key))
+        snprintf(key, sizeof key, "%08x%c", key_of(item, ""), sign);
     const char *entry = strstr(stored, key);
     return entry ? (uint32_t)strtoul(entry + strlen(key), NULL, 16) : 0;
 }
@@ -272,6 +274,18 @@ bool check_marks_read(struct failure *f, struct store *s, const struct store_pro
     return has_marks && !is_final;
 }
 
+static void marks_write(const struct failure_item *item, uint32_t key, FILE *out)
+{
+    if (item->mark)
+        fprintf(out, "%08x=%08x ", key, item->mark);
+    if (item->former_mark)
+        fprintf(out, "%08x~%08x ", key, item->former_mark);
+    if (item->statement.text)
+        fprintf(out, "%08x+%08x ", key, item->statement.text);
+    if (item->statement.shape)
+        fprintf(out, "%08x#%08x ", key, item->statement.shape);
+}
+
 void check_marks_store(const struct failure *f, struct store *s)
 {
     char *text = NULL;
@@ -279,14 +293,8 @@ void check_marks_store(const struct failure *f, struct store *s)
     FILE *out = xopen_memstream(&text, &size);
     const struct failure_item *item;
     for (size_t i = 0; (item = item_at(f, i)); i++) {
-        if (item->mark)
-            fprintf(out, "%08x=%08x ", key_of(item), item->mark);
-        if (item->former_mark)
-            fprintf(out, "%08x~%08x ", key_of(item), item->former_mark);
-        if (item->statement.text)
-            fprintf(out, "%08x+%08x ", key_of(item), item->statement.text);
-        if (item->statement.shape)
-            fprintf(out, "%08x#%08x ", key_of(item), item->statement.shape);
+        marks_write(item, key_of(item, item->test), out);
+        marks_write(item, key_of(item, ""), out); /* for an alias, whose test may have another name */
     }
     fclose(out);
     derived_replace(s, DERIVED_NONE, NULL, 0, FAILURE_MARKS_FACT, text, NULL);

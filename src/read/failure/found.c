@@ -167,6 +167,7 @@ struct said_failure *found_begin(struct said *w, struct voice *v, enum failure_k
     if (m->message.at)
         found_message(f, m->message.at, m->message.length);
     rule_drop(f->item.message);
+    runtimes_drop_hint(w, f->item.message);
     if (*cause)
         found_join(v, ", caused by ", cause, strlen(cause));
     const char *test = v->test[0] ? v->test : v->failed;

@@ -90,6 +90,7 @@ const struct grammar_row grammar_tests[] = {
     {IN_SUMMARY, "ERROR %T - {%A}", DO_FIND, IN_SUMMARY, RUNNER, 40},
     {IN_SUMMARY, "FAILED %T", DO_FIND, IN_SUMMARY, RUNNER, 30},
     {IN_SUMMARY, "ERROR %T", DO_FIND, IN_SUMMARY, RUNNER, 30},
+    {IN_SUMMARY, "SUBFAILED%A {%W.py::%I}%A", DO_NEW | DO_FIND | DO_NAME, IN_SUMMARY, RUNNER, 30},
     {IN_ANY, "plugins: %A", DO_NOTHING, IN_ANY, 0, 0},
     {IN_ANY, "%F::%U", DO_RUN | DO_START, IN_ANY, 0, 0}, /* -v, and it has no verdict yet */
 

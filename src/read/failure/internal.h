@@ -279,6 +279,8 @@ void survived_drop_routine(struct said *w, struct said_failure *found, size_t co
 bool runtimes_use_new_words(struct said *w); /* False while the output is read as release 0.2.0 did. */
 void runtimes_add_what(struct voice *v, const struct match *what);
 void runtimes_read_erlang(struct said_failure *f, const struct match *m);
+void runtimes_drop_hint(struct said *w, char *message);
+void runtimes_drop_subtest(struct said *w, struct match_text *heading);
 void runtimes_see_node(struct said *w, struct voice *v, const char *line); /* after the grammar */
 
 /* threads.c */

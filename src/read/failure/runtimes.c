@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "results/results.h"
 #include "util/text.h"
 
 bool runtimes_use_new_words(struct said *w)
@@ -132,6 +133,36 @@ void runtimes_read_erlang(struct said_failure *f, const struct match *m)
     char text[sizeof term + sizeof failed_call];
     snprintf(text, sizeof text, "%s%s%s", term + is_pair, is_pair ? "" : rest, failed_call);
     found_message(f, text, strlen(text));
+}
+
+/* ---- Python ---- */
+
+/* Python adds a hint such as "Did you mean: 'term'?" to these messages. The hint depends on the versions of Python and
+ * of the test runner, and a fingerprint must not. */
+void runtimes_drop_hint(struct said *w, char *message)
+{
+    static const char *const patterns[] = {
+        "{AttributeError: %A has no attribute '%W'}. %A",
+        "{NameError: name '%W' is not defined}. %A",
+        "{ModuleNotFoundError: No module named '%W'}. %A",
+        "{ImportError: cannot import name '%W' from '%W' (%A)}. %A",
+        "{TypeError: %W() got an unexpected keyword argument '%W'}. %A",
+    };
+    struct match m;
+    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
+        if (match_line(patterns[i], message, &m) && runtimes_use_new_words(w)) {
+            assert(m.message.at == message);
+            message[m.message.length] = '\0';
+        }
+    }
+}
+
+/* Before version 9, pytest named only the test if one of its subtests failed. */
+void runtimes_drop_subtest(struct said *w, struct match_text *heading)
+{
+    const size_t length = results_without_subtest(*heading);
+    if (length < heading->length && runtimes_use_new_words(w))
+        heading->length = length;
 }
 
 /* ---- Node.js ---- */

@@ -260,6 +260,8 @@ static bool read_rows(struct said *w, struct voice *v, int output, const char *l
         v->since[output] = 0;
         if (is_other || (r->grammar->action & DO_AGAIN))
             continue;
+        if (r->grammar->next == IN_PYTEST && m.test.at)
+            runtimes_drop_subtest(w, &m.test);
         act(w, v, r->grammar, &m);
         return true;
     }

@@ -126,6 +126,9 @@ struct test_line {
 
 struct test_line results_test_line(enum results_runner runner, const char *line, const struct match_pairs *pairs);
 
+/* The length of a heading of pytest without the subtest: "test_a[x y]" of "test_a[x y] [message] (i=1)". */
+size_t results_without_subtest(struct match_text heading);
+
 /* Long output loses its middle. */
 void results_output_add(struct buffer *output, const char *text, size_t length);
 

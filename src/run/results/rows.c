@@ -64,6 +64,7 @@ static const struct results_row rows[RESULTS_RUNNERS][ROWS_MOST] = {
         {"[gw%N] [%A] ERROR " PYTEST_ID "%A", 0, ROW_MENTION, ROW_ANCHOR},
         {"[gw%N] [%A] RERUN " PYTEST_ID "%A", 0, ROW_MENTION, ROW_ANCHOR},
         {"FAILED " PYTEST_ID "%A", SHOWS_FAILED, ROW_MENTION, ROW_PREFIXED},
+        {"SUBFAILED%A " PYTEST_ID "%A", SHOWS_FAILED, ROW_MENTION, ROW_PREFIXED}, /* The test itself may "pass". */
         {"ERROR " PYTEST_ID "%A", 0, ROW_MENTION, 0},
         {"RERUN " PYTEST_ID "%A", 0, ROW_MENTION, 0},
         {"FAILED %A.py::%A", SHOWS_FAILED | SHOWS_TROUBLE, ROW_NOTHING, 0},

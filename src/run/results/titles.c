@@ -61,6 +61,17 @@ static struct title cargo_split(char *text)
 
 /* ---- pytest ---- */
 
+size_t results_without_subtest(struct match_text heading)
+{
+    const char *text = heading.at;
+    size_t length = 0;
+    for (int depth = 0; length < heading.length && (depth || text[length] != ' '); length++)
+        depth += (text[length] == '[') - (text[length] == ']');
+    const bool has_subtest =
+        length + 1 < heading.length && strchr("[(", text[length + 1]) && strchr("])", text[heading.length - 1]);
+    return has_subtest ? length : heading.length;
+}
+
 /* "____ Class.test[1] ____", or "____ ERROR at setup of test ____" */
 static struct title heading_split(char *text)
 {
@@ -72,6 +83,7 @@ static struct title heading_split(char *text)
     end_trim(++name, " ");
     char *phase_end = text_starts(name, "ERROR at ") ? strstr(name, " of ") : NULL;
     name = phase_end ? phase_end + strlen(" of ") : name;
+    name[results_without_subtest((struct match_text){name, strlen(name)})] = '\0';
     char *dot = dot_find(name);
     struct title title = dot ? dot_split(name, dot) : (struct title){.suite = "", .name = name};
     title.lacks_module = true;

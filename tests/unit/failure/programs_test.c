@@ -53,6 +53,9 @@ static const struct output {
      "--- FAIL: TestJoin (0.00s)\n    --- PASS: TestJoin/early (0.00s)\n    --- FAIL: TestJoin/late (0.00s)\n"},
     {"TestJoin", "ringd: signal: killed", "a_test.go:9",
      "--- FAIL: TestJoin (0.00s)\n    a_test.go:9: ringd: signal: killed\n"},
+    {"t.py::T::test_a", "1 != 0", "t.py:6",
+     "=== FAILURES ===\n___ T.test_a [late] (i=1) ___\nE   AssertionError: 1 != 0\n\nt.py:6: AssertionError\n"
+     "=== short test summary info ===\nSUBFAILED[late] (i=1) t.py::T::test_a - AssertionError: 1 != 0\n"},
     {"", "no seed answered", "/ring/join.js:2",
      "/ring/join.js:2\n  throw new Error(why);\n        ^\n\nError: no seed answered\n    at join "
      "(/ring/join.js:2:9)\n\n"
@@ -108,9 +111,27 @@ static void errors_of_testify_need_no_source(void **state)
     failure_fini(&f);
 }
 
+static void hints_of_python_are_left_out(void **state)
+{
+    (void)state;
+    static const char *const hints[] = {"", ". Did you mean: 'term'?", ". Did you mean '.term' instead of '.terms'?"};
+    for (size_t i = 0; i < sizeof hints / sizeof *hints; i++) {
+        char text[256];
+        snprintf(text, sizeof text,
+                 "Traceback (most recent call last):\n  File \"a.py\", line 3, in step\n"
+                 "AttributeError: 'Node' object has no attribute 'terms'%s\n",
+                 hints[i]);
+        struct failure f;
+        failure_read_text(&f, text);
+        assert_string_equal(f.item->message, "AttributeError: 'Node' object has no attribute 'terms'");
+        failure_fini(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_output_names_its_failure),
-                                       cmocka_unit_test(errors_of_testify_need_no_source)};
+                                       cmocka_unit_test(errors_of_testify_need_no_source),
+                                       cmocka_unit_test(hints_of_python_are_left_out)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -269,6 +269,18 @@ static void pytest_sections_find_their_modules(void **state)
     assert_non_null(strstr(failed_in("1 failed, 1 passed, 2 rerun in 1s\n"), "not a test report"));
 }
 
+static void pytest_subtests_fail_their_test(void **state)
+{
+    (void)state;
+    const char *report = "a.py::T::test_x PASSED [ 50%]\n=== FAILURES ===\n___ T.test_x (i=1) ___\nE   one\n"
+                         "___ T.test_x (i=2) ___\nE   two\n___ test_y[a [b]] [late] ___\nE   three\n"
+                         "___ test_y[a [b]] ___\ncontains 1 failed subtest\n=== short test summary info ===\n"
+                         "SUBFAILED(i=1) a.py::T::test_x - one\nSUBFAILED(i=2) a.py::T::test_x - two\n"
+                         "SUBFAILED[late] a.py::test_y[a [b]] - three\nFAILED a.py::test_y[a [b]] - contains 1\n";
+    assert_string_equal(failed_in(report), "a.T:test_x a:test_y[a [b]]");
+    assert_string_equal(failed_in("SUBFAILED[a b] (i='c d') a.py::test_x - one\n"), "a:test_x");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -292,6 +304,7 @@ int main(void)
         cmocka_unit_test(long_output_loses_its_middle),
         cmocka_unit_test(a_line_of_a_test_ends_no_package),
         cmocka_unit_test(pytest_sections_find_their_modules),
+        cmocka_unit_test(pytest_subtests_fail_their_test),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
