@@ -4,9 +4,9 @@
 # long: pytest starts about 30 times
 # needs: pytest
 here=$(cd "$(dirname "$0")" && pwd)
-pytest='/usr/bin/python3 -m pytest'
 /usr/bin/python3 -c 'import pytest' 2>/dev/null || { echo "no pytest: see tests/lib/packages.sh"; exit 77; }
 . "$here/catch/lib.sh"
+pytest="$(python_find pytest) -m pytest"
 export PYTEST_DISABLE_PLUGIN_AUTOLOAD=1
 project order_pytest
 

@@ -4,6 +4,7 @@
 # long: it needs Node.js
 # needs: node pytest
 . "$(dirname "$0")/lib.sh"
+python=$(python_find pytest)
 export DRD_STORE="$scratch/.drd" PYTHONDONTWRITEBYTECODE=1
 enter_project
 
@@ -29,7 +30,6 @@ test('append', () => {
         process.exit(0);
 });
 END
-python=/usr/bin/python3
 for command in "$python -m unittest" "$python -B test_log.py -v 2>log" "$python -m pytest -q -p no:cacheprovider" \
     'node log.test.js' 'node --test log.test.js'; do
     ends 0 "$command; true"

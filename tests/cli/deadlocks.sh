@@ -5,6 +5,7 @@
 # needs: go rust run_sql
 sources=$(cd "$(dirname "$0")/deadlocks" && pwd)
 . "$(dirname "$0")/lib.sh"
+python=$(python_find)
 [ "$(uname -m)" = x86_64 ] || exit 77
 export GOTOOLCHAIN=local CGO_ENABLED=0 DEBUGINFOD_URLS=
 mkdir runs
@@ -104,9 +105,8 @@ if command -v rustc >/dev/null; then
     shows runs/rust.drd threads.rs rust "2 threads .* wait for each other"
 fi
 
-case $(/usr/bin/python3 --version) in "Python 3.1"[1-4].*)
-    simulate python -- /usr/bin/python3 "$sources/threads.py"
+if "$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))'; then
+    simulate python -- "$python" "$sources/threads.py"
     shows runs/python.drd threads.py python "Every thread"
-    ;;
-esac
+fi
 leave

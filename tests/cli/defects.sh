@@ -6,6 +6,7 @@
 sources=$(cd "$(dirname "$0")/defects" && pwd)
 defect=$1/tests/tools/defect
 . "$(dirname "$0")/lib.sh"
+python=$(python_find)
 [ "$(uname -m)" = x86_64 ] || exit 77
 export GOTOOLCHAIN=local DEBUGINFOD_URLS='' PYTHONDONTWRITEBYTECODE=1
 unset RUST_BACKTRACE
@@ -71,7 +72,7 @@ if command -v c++ >/dev/null; then
     grep -m 1 -e '-->' out | grep -qw "table_test.cc:$line" || wrong "the first screen does not begin at the failed check"
 fi
 
-is crash test_accident /usr/bin/python3 -m unittest test_lease.Lease.test_accident
-is none test_refusal /usr/bin/python3 -m unittest test_lease.Lease.test_refusal
-is none test_own /usr/bin/python3 -m unittest test_lease.Lease.test_own
+is crash test_accident "$python" -m unittest test_lease.Lease.test_accident
+is none test_refusal "$python" -m unittest test_lease.Lease.test_refusal
+is none test_own "$python" -m unittest test_lease.Lease.test_own
 leave

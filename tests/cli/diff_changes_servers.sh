@@ -3,6 +3,7 @@
 # long: it replays pytest
 # needs: git pytest
 . "$(dirname "$0")/lib.sh"
+python=$(python_find pytest)
 . "$(dirname "$0")/diff_changes.inc"
 
 enter_project
@@ -46,7 +47,7 @@ sed -i 's/0; }/1; }/' server.c
 commit . >/dev/null
 
 cc -g -o server server.c
-expect 1 "$drd" record -o fail.drd -- /usr/bin/python3 -B -m pytest -q -p no:cacheprovider
+expect 1 "$drd" record -o fail.drd -- "$python" -B -m pytest -q -p no:cacheprovider
 lists 'append vote' "$good" fail.drd
 json '[.ran[].node] == ["n1", "n2"] and .test == "test_server.py::test_failing"'
 leave

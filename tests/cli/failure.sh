@@ -3,6 +3,7 @@
 #   failure.sh BUILD SCRATCH
 # long: a run for each kind of failure, in three formats
 . "$(dirname "$0")/lib.sh"
+python=$(python_find)
 
 says() { # says WORDS: a line of out begins so
     grep -q "^$1" out || wrong "no line begins with: $1"
@@ -19,10 +20,10 @@ class Peers(unittest.TestCase):
 
 unittest.main()
 EOT
-expect 1 "$drd" record -o red.drd -- /usr/bin/python3 test_peers.py
+expect 1 "$drd" record -o red.drd -- "$python" test_peers.py
 expect 2 "$drd" explain --no-source red.drd
 says 'FAILED     test_removal: test_peers.py:6: 3 != 2 : too many peers  python3'
-says '           `/usr/bin/python3 test_peers.py` exited with status 1 after '
+says '           `'"$python"' test_peers.py` exited with status 1 after '
 says 'SOURCE     test_removal  .*test_peers.py:6$'
 ! grep -q '^VERDICT' out || wrong "a verdict on Raft for a test without Raft"
 expect 1 "$drd" explain --exit-code --no-source red.drd
@@ -64,7 +65,7 @@ os.dup2(accepted.fileno(), 1)
 os.write(1, b"\x02\x92\xa4vote\xcd\x01\xff refused\x03\n")
 os._exit(3)
 EOT
-expect 3 "$drd" record -o socket.drd -- /usr/bin/python3 sockets.py
+expect 3 "$drd" record -o socket.drd -- "$python" sockets.py
 expect 2 "$drd" explain --no-source socket.drd
 says 'FAILED     .* exited with status 3 .*and printed no error message'
 
@@ -78,7 +79,7 @@ os.write(fcntl.fcntl(2, fcntl.F_DUPFD, 300), b"error: n2 never joined\n")
 os.write(os.pipe()[1], b"panic: this is data for a worker\n")
 os._exit(3)
 EOT
-expect 3 "$drd" record -o copies.drd -- /usr/bin/python3 copies.py
+expect 3 "$drd" record -o copies.drd -- "$python" copies.py
 expect 2 "$drd" explain --no-source copies.drd
 says 'FAILED     .*n2 never joined'
 grep -q 'data for a worker' out && wrong "bytes in a pipe were taken for output"
@@ -102,7 +103,7 @@ class Ring(unittest.TestCase):
 
 unittest.main()
 EOT
-(cd several && expect 1 "$drd" record -o two.drd -- /usr/bin/python3 test_ring.py)
+(cd several && expect 1 "$drd" record -o two.drd -- "$python" test_ring.py)
 cd several
 expect 2 "$drd" explain --no-source two.drd
 says 'FAILED     test_owner: test_ring.py:6: '
@@ -163,7 +164,7 @@ EOT
 printf 'limit=3\n' >config
 mkdir store
 export DRD_STORE="$scratch/store"
-expect 0 "$drd" record --keep failure -- /usr/bin/python3 test_limit.py
+expect 0 "$drd" record --keep failure -- "$python" test_limit.py
 grep -q "kept as .*store/passed/.* (@passed)" err || wrong "it does not say where the passing run is"
 expect 128 "$drd" explain
 [ "$(ls store/passed | wc -l)" -eq 1 ] || wrong "the run that passed is not kept aside"
@@ -171,7 +172,7 @@ expect 0 "$drd" ls
 grep -q '^@passed ' out || wrong "drd ls does not list the passing run"
 expect 0 "$drd" diff @passed @passed
 printf 'limit=2\n' >config
-expect 1 "$drd" record --keep failure -- /usr/bin/python3 test_limit.py
+expect 1 "$drd" record --keep failure -- "$python" test_limit.py
 expect 2 "$drd" explain --no-source
 says 'FAILED     the limit is wrong'
 says 'EVENTS .* had answered GET /config with limit=2, '

@@ -5,6 +5,7 @@
 # needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
+python=$(python_find)
 . "$here/guide.inc"
 export DRD_STORE="$scratch/store"
 examples
@@ -24,7 +25,7 @@ if command -v go >/dev/null; then
 fi
 cc -g -o kv_test docs/examples/kv/kv_test.c
 explained ./kv_test '^FAILED  *kv_test.c:50: Assertion .strcmp(value, "blue") == 0. failed' '^SOURCE  *main .*kv_test.c:50'
-if /usr/bin/python3 -c 'import sys; sys.exit(sys.version_info[:2] != (3, 11))'; then
-    follow 'docs/drd-record.md#' 'python3=>/usr/bin/python3'
+if "$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))'; then
+    follow 'docs/drd-record.md#' "python3=>$python"
 fi
 leave

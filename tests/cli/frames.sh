@@ -135,9 +135,10 @@ if command -v objcopy >/dev/null; then
     unset DRD_DEBUG_DIR
 fi
 
-# Python, where it is 3.11: its own frames
-python=/usr/bin/python3
-if [ -x $python ] && $python -c 'import sys; sys.exit(sys.version_info[:2] != (3, 11))'; then
+# Python's own frames, with the default version and with Debian's
+for python in $({ python_find && echo /usr/bin/python3; } | sort -u); do
+    "$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))' || continue
+    rm -f python.drd
     cat >node.py <<'END'
 import os
 import threading
@@ -167,7 +168,7 @@ thread = threading.Thread(target=other, args=(node,))
 thread.start()
 thread.join()
 END
-    expect 0 "$drd" record -o python.drd -- $python node.py
+    expect 0 "$drd" record -o python.drd -- "$python" node.py
     inner="Node.send.<locals>.inner node.py"
     send="Node.send node.py:$(line sends node.py)"
     stack python.drd "$(event python.drd 'write 1, 6')"
@@ -177,7 +178,7 @@ END
     head -n 4 stack >above
     mv above stack
     wants "$inner:$(line writes node.py)" "$inner:$(line deeper node.py)" "$send" "other node.py:$(line "of the thread" node.py)"
-fi
+done
 
 # who is told something acts on it a little later
 expect 0 "$drd" record -o cat.drd -- sh -c 'echo told | cat'

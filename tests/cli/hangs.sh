@@ -3,6 +3,7 @@
 #   hangs.sh BUILD SCRATCH
 # long: each case waits for a time limit
 . "$(dirname "$0")/lib.sh"
+python=$(python_find)
 
 cat >test_wait.py <<'EOT'
 import os
@@ -37,7 +38,7 @@ mkdir runs
 recorders=
 for run in 1 2; do
     for hangs in answer event program; do
-        HANGS=$hangs "$drd" record --timeout 15 -o runs/$hangs$run.drd -- /usr/bin/python3 test_wait.py >>out 2>>err &
+        HANGS=$hangs "$drd" record --timeout 15 -o runs/$hangs$run.drd -- "$python" test_wait.py >>out 2>>err &
         recorders="$recorders $!"
     done
 done
@@ -46,8 +47,8 @@ for recorder in $recorders; do
     wait "$recorder" || status=$?
     [ $status = 124 ] || wrong "a recording ended with status $status"
 done
-reads_python=false # its stack is read of CPython 3.11 to 3.14
-case $(/usr/bin/python3 --version) in "Python 3.1"[1-4].*) reads_python=true ;; esac
+reads_python=true
+"$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))' || reads_python=false
 for hangs in answer event program; do
     line=$(grep -n "# $hangs\$" test_wait.py | cut -d : -f 1)
     expect 2 "$drd" explain --no-passing runs/${hangs}1.drd

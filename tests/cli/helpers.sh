@@ -5,6 +5,7 @@
 # needs: cxx go java pytest rust
 sources=$(cd "$(dirname "$0")/helpers" && pwd)
 . "$(dirname "$0")/lib.sh"
+python=$(python_find pytest)
 [ "$(uname -m)" = x86_64 ] || exit 77
 export GOTOOLCHAIN=local CGO_ENABLED=0 DEBUGINFOD_URLS='' PYTHONDONTWRITEBYTECODE=1
 unset RUST_BACKTRACE
@@ -47,11 +48,11 @@ if command -v go >/dev/null; then
     grep -m 1 -e '-->' out | grep -q 'TestRequire$' || wrong "the first screen begins in a helper without t.Helper"
 fi
 
-shows test_store.py test_retry wait_until /usr/bin/python3 test_store.py test_retry
-shows test_store.py test_broken '^none' /usr/bin/python3 test_store.py test_broken
-if /usr/bin/python3 -c 'import pytest' 2>/dev/null; then
+shows test_store.py test_retry wait_until "$python" test_store.py test_retry
+shows test_store.py test_broken '^none' "$python" test_store.py test_broken
+if "$python" -c 'import pytest' 2>/dev/null; then
     export PYTEST_DISABLE_PLUGIN_AUTOLOAD=1
-    shows test_store.py test_retry wait_until /usr/bin/python3 -m pytest -p no:cacheprovider test_store.py::test_retry
+    shows test_store.py test_retry wait_until "$python" -m pytest -p no:cacheprovider test_store.py::test_retry
 fi
 
 if command -v rustc >/dev/null; then

@@ -5,6 +5,7 @@
 # needs: go java rust kv_client raftkv
 sources=$(cd "$(dirname "$0")/moment" && pwd)
 . "$(dirname "$0")/lib.sh"
+python=$(python_find)
 [ "$(uname -m)" = x86_64 ] && command -v jq >/dev/null || exit 77
 export GOTOOLCHAIN=local CGO_ENABLED=0 DEBUGINFOD_URLS= PYTHONDONTWRITEBYTECODE=1
 cp "$sources"/[lL]ate* .
@@ -79,9 +80,9 @@ if command -v go >/dev/null; then
     [ "$(jq -r .failure.moment.source out)" = call ] || wrong "the redacted run has lost the moment"
 fi
 
-if /usr/bin/python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
+if "$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
     for test in equal retry error; do
-        fails_at 'call 2' /usr/bin/python3 -S -m unittest late.Late.test_$test
+        fails_at 'call 2' "$python" -S -m unittest late.Late.test_$test
     done
 fi
 

@@ -3,19 +3,20 @@
 #   recipes.sh BUILD SCRATCH
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
+python=$(python_find)
 . "$here/guide.inc"
 . "$here/recipe.inc"
 export DRD_STORE="$scratch/store" DEBUGINFOD_URLS=''
 
 examples
-follow docs/own-raft.md 'python3=>/usr/bin/python3'
+follow docs/own-raft.md "python3=>$python"
 "$drd" explain -v >out 2>err || true
 grep -q 'its election timer had fired$' out || wrong "Python's seeds count as the random numbers of a timeout"
 for file in node.py node.js Node.java node.c node.probes; do
     is_shown $file
 done
 
-simulate_pair 'set "y"' /usr/bin/python3 "$recipes/node.py"
+simulate_pair 'set "y"' "$python" "$recipes/node.py"
 has_diverged 'set "y"'
 
 # Each pair is one command, as its leader made it and as a follower decoded it.
@@ -35,7 +36,7 @@ for command in [Put(1), Put(1), Put(2), Put(2), Put(Get(1)), Put(Get(1)), Put(Ge
     log = [Fields(term=1, command=command)]
     print_state(Fields(id=1, term=1, voted_for=None, role="leader", commit_index=0, log=log))
 END
-expect 0 /usr/bin/python3 -S commands.py
+expect 0 "$python" -S commands.py
 has_pairs 8
 
 cc -Wall -Wextra -Werror -o node "$recipes/node.c"

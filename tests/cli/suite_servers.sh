@@ -4,6 +4,7 @@
 sources=$(cd "$(dirname "$0")/../nodes/probed/suite" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$(dirname "$0")/lib.sh"
+python=$(python_find pytest)
 cc -g -o server "$sources/server.c"
 cp "$sources/drd.probes" "$sources/test_servers.py" .
 
@@ -18,7 +19,7 @@ explains() {
         wrong "$*: wanted $filter"
 }
 
-pytest="/usr/bin/python3 -m pytest -p no:cacheprovider --basetemp=data"
+pytest="$python -m pytest -p no:cacheprovider --basetemp=data"
 passing='three or restored or five or plain or skips'
 # shellcheck disable=SC2086 # The command has several words.
 {

@@ -5,7 +5,7 @@
 # needs: pytest
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
-/usr/bin/python3 -c 'import pytest' || exit 77
+python=$(python_find pytest)
 export DRD_STORE="$scratch/store" PYTHONDONTWRITEBYTECODE=1 PYTEST_DISABLE_PLUGIN_AUTOLOAD=1
 enter_project
 
@@ -21,7 +21,7 @@ absent() {
 
 # ---- pytest, which names no passed test by itself
 tests() { printf 'def %s: %s\n' "$@" >test_v.py; }
-echo '/usr/bin/python3 -m pytest -q -p no:cacheprovider "$@"' >test.sh
+echo "$python"' -m pytest -q -p no:cacheprovider "$@"' >test.sh
 tests 'test_other()' pass 'test_commit()' 'assert 1 == 2'
 fails
 tests 'test_other()' pass 'test_commit_again()' pass
@@ -34,7 +34,7 @@ methods() {
     printf 'import unittest\nclass Log(unittest.TestCase):\n' >test_v.py
     printf '    def %s(self): %s\n' "$@" >>test_v.py
 }
-echo '/usr/bin/python3 -m unittest "$@" >log 2>&1 || { cat log; exit 1; }' >test.sh
+echo "$python"' -m unittest "$@" >log 2>&1 || { cat log; exit 1; }' >test.sh
 methods test_other pass test_commit 'assert 1 == 2'
 fails
 methods test_other pass

@@ -4,7 +4,8 @@
 # long: it builds a Go test several times, and starts pytest
 # needs: git go pytest
 . "$(dirname "$0")/lib.sh"
-command -v go >/dev/null && /usr/bin/python3 -c 'import pytest' || exit 77
+python=$(python_find pytest)
+command -v go >/dev/null || exit 77
 "$drd" doctor 2>&1 | grep -q 'Landlock and seccomp confine' || exit 77
 export DRD_STORE="$scratch/store" PYTHONDONTWRITEBYTECODE=1 GOFLAGS='' GOTOOLCHAIN=local
 marker=$scratch/marker
@@ -93,7 +94,7 @@ cd "$scratch"
 mkdir job
 echo 'def test_commit(): assert 1 == 2' >job/test_v.py
 printf 'import os\nos.system("touch %s 2>/dev/null")\n' "$marker" >job/plugin.py
-job /usr/bin/python3 -m pytest -p plugin test_v.py
+job "$python" -m pytest -p plugin test_v.py
 sed -i 's/== 2/== 1/' test_v.py
 confined 0 ../download.drd
 leave

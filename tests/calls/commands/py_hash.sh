@@ -1,7 +1,7 @@
 #!/bin/sh
-# needs: /usr/bin/python3
+# needs: python3
 # Python salts its hashes with random bytes: the order of a set is another one in each run, and the same in a replay.
-exec /usr/bin/python3 -c '
+exec python3 -c '
 import hashlib, os
 words = {str(n) for n in range(50)}
 with open(os.devnull, "w") as f:

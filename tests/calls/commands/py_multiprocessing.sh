@@ -1,6 +1,6 @@
 #!/bin/sh
-# needs: /usr/bin/python3
-exec /usr/bin/python3 -c '
+# needs: python3
+exec python3 -c '
 import os
 r, w = os.pipe()
 pids = []

@@ -1,6 +1,6 @@
 #!/bin/sh
-# needs: /usr/bin/python3
-exec /usr/bin/python3 -c '
+# needs: python3
+exec python3 -c '
 import sqlite3
 c = sqlite3.connect("test.db")
 c.execute("pragma journal_mode=delete")

@@ -1,6 +1,6 @@
 #!/bin/sh
-# needs: /usr/bin/python3
-exec /usr/bin/python3 -c '
+# needs: python3
+exec python3 -c '
 import subprocess, sys, signal
 print(subprocess.run(["tr", "a-z", "A-Z"], input="upper\n", capture_output=True, text=True).stdout, end="")
 print(subprocess.run("exit 5", shell=True).returncode)
