@@ -12,7 +12,7 @@ from types import SimpleNamespace
 
 def plain(x):
     """Gives equal commands equal text in every process."""
-    if isinstance(x, dict):
+    if isinstance(x, dict) or type(x).__name__ == "frozendict":
         return {str(plain(key)): plain(value) for key, value in x.items()}
     if isinstance(x, (set, frozenset)):
         return sorted(json.dumps(plain(item), sort_keys=True) for item in x)
