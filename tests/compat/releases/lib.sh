@@ -13,7 +13,7 @@ installation_make() {
 # service_make SOURCES
 service_make() {
     cp "$1/ring.c" .
-    cc -g -o ring ring.c
+    plainly cc -g -o ring ring.c # Debian's compiler made the saved results.
     printf '%s\n' 'a: ./ring 5100' 'b: ./ring 5000' >Procfile
 }
 
@@ -31,5 +31,5 @@ result_print() {
 
 # The system calls of libc and the compiler's table of lines are part of a run.
 tools_print() {
-    echo "$(getconf GNU_LIBC_VERSION), cc $(cc -dumpversion), $(uname -m)"
+    echo "$(getconf GNU_LIBC_VERSION), cc $(plainly cc -dumpversion), $(uname -m)"
 }
