@@ -18,7 +18,7 @@ commit() {
 
 build() {
     echo "int main(void) { return $1; }" >main.c
-    cc -o main main.c
+    cc -Wl,--build-id=none -o main main.c
 }
 
 enter_project

@@ -12,11 +12,18 @@ int main(int argc, char **argv)
     return votes > 3;
 }
 EOC
-cc -g -o whole tally.c
-objcopy --only-keep-debug whole symbols
-objcopy --strip-debug --add-gnu-debuglink=symbols whole tally
-rm whole
-expect 1 "$drd" simulate -o run.drd -- ./tally
-expect 0 "$drd" why run.drd votes
-grep -q 'tally.c:5' out || wrong "the assignment has no line"
+# Without a build id, the link's checksum says whether the debug file belongs to the program.
+for style in sha1 none; do
+    cc -g -Wl,--build-id=$style -o whole tally.c
+    objcopy --only-keep-debug whole symbols
+    objcopy --strip-debug --add-gnu-debuglink=symbols whole tally
+    rm whole
+    expect 1 "$drd" simulate -o $style.drd -- ./tally
+    cp $style.drd stale.drd
+    expect 0 "$drd" why $style.drd votes
+    grep -q 'tally.c:5' out || wrong "$style: the assignment has no line"
+
+    cc -g -O1 -Wl,--build-id=$style -o symbols tally.c
+    expect 125 "$drd" why stale.drd votes
+done
 leave

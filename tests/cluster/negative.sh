@@ -74,14 +74,14 @@ echo "$flips of $flips flipped bits found by fsck"
 
 # ---- another build of the program is refused by its build-id, before anything starts, where no copy of the recorded one is kept ----
 export XDG_CACHE_HOME="$dir/cache"
-cp "$nodes/libraft_kv" "$dir/server"
+cp /bin/true "$dir/server" # Debian's programs have build ids.
 "$drd" record -o "$dir/server.drd" -- "$dir/server" --help >/dev/null 2>&1 || true
 says 0 "identical to the end" -- "$drd" replay "$dir/server.drd"
 mv "$dir/server" "$dir/server.away"
 says 0 "identical to the end" -- "$drd" replay "$dir/server.drd"
 rm -r "$dir/cache/drd/files"
 says 125 "$dir/server is missing" -- "$drd" replay "$dir/server.drd"
-cp "$nodes/kv_client" "$dir/server"
+cp /bin/false "$dir/server"
 says 125 "$dir/server is a different build" "recorded build-id [0-9a-f]*, present [0-9a-f]*" "force" -- "$drd" replay "$dir/server.drd"
 [ "$(wc -l <"$dir/said")" -eq 1 ] || fail "more than a line about another build"
 mv "$dir/server.away" "$dir/server"

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "store/source_digests.h"
+#include "store/started_file.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
 #include "util/git.h"
@@ -146,28 +147,23 @@ bool commit_may_build(const char *path)
     return *path == '/' && !text_starts_any(path, system) && !text_starts_any(text_base_name(path), own);
 }
 
-/* Collects the build-ids of the project's programs and libraries, each after a byte with its length. */
+/* Collects the keys of the project's programs and libraries, each after a byte with its length. */
 static void builds_read(struct store *s, struct buffer *out)
 {
     struct store_process *process = NULL;
     size_t count = 0;
     store_processes(s, &process, &count, NULL);
     for (const struct store_process *p = process; p < process + count; p++) {
-        const uint8_t *end = NULL;
         struct stream *st = interpreter_is_watchable(p->exe) ? NULL : stream_open(s, p->number, NULL);
-        struct unpack object, path, address, id;
-        for (const uint8_t *at = start_array(st, "objects", &end); at && at < end;) {
-            struct unpack *const part[] = {&object, &path, &address, &id};
-            for (size_t i = 0; at && i < sizeof part / sizeof *part; i++)
-                at = unpack_next(at, end, part[i]);
-            if (!at || !path.data || !id.data || !id.length || id.length > UINT8_MAX)
+        struct trace_event start;
+        struct started_file file;
+        const bool has_start = st && stream_next(st, &start, NULL) == 1 && start.code == TRACE_START;
+        for (size_t i = 0; has_start && started_file_read(&start, i, &file); i++) {
+            char key[FILE_CACHE_KEY];
+            if (!commit_may_build(file.path) || !started_file_key(s, &file, key))
                 continue;
-            char name[PATH_MAX];
-            snprintf(name, sizeof name, "%.*s", (int)path.length, (const char *)path.data);
-            if (!commit_may_build(*name || !p->exe ? name : p->exe))
-                continue;
-            buffer_add(out, &(uint8_t){(uint8_t)id.length}, 1);
-            buffer_add(out, id.data, id.length);
+            buffer_add(out, &(uint8_t){(uint8_t)strlen(key)}, 1);
+            buffer_add(out, key, strlen(key));
         }
         stream_close(st);
     }

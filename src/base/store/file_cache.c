@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,12 +23,14 @@
 
 #define DIGEST_QUESTION 0x646967657374 /* for memo_key */
 #define DAY (24 * 60 * 60)
+#define LATEST_SLOTS 61
+#define NOTE_NAME (PATH_MAX + 32)
 
-/* Outside a search the memo keeps nothing, and one replay asks for the digest of its program several times. */
-static _Thread_local struct {
+/* Outside a search the memo keeps nothing, and one replay asks for the digests of its files many times. */
+static _Thread_local struct latest {
     uint64_t question;
     char key[FILE_CACHE_KEY];
-} latest;
+} latest_of[LATEST_SLOTS];
 
 bool file_cache_key(int fd, const char *build_id, char out[FILE_CACHE_KEY])
 {
@@ -37,10 +40,11 @@ bool file_cache_key(int fd, const char *build_id, char out[FILE_CACHE_KEY])
     if (fstat(fd, &st) || !S_ISREG(st.st_mode) || !st.st_size)
         return false;
     const uint64_t question = memo_key(DIGEST_QUESTION, &st);
+    struct latest *latest = &latest_of[question % LATEST_SLOTS];
     if (memo_get(question, out, FILE_CACHE_KEY))
         return true;
-    if (question && question == latest.question && !slow_is_chosen(getenv(SLOW_VARIABLE), "memo")) {
-        memcpy(out, latest.key, FILE_CACHE_KEY);
+    if (question && question == latest->question && !slow_is_chosen(getenv(SLOW_VARIABLE), "memo")) {
+        memcpy(out, latest->key, FILE_CACHE_KEY);
         return true;
     }
 
@@ -49,11 +53,11 @@ bool file_cache_key(int fd, const char *build_id, char out[FILE_CACHE_KEY])
         return false;
     XXH128_hash_t digest = XXH3_128bits(data, (size_t)st.st_size);
     munmap(data, (size_t)st.st_size);
-    snprintf(out, FILE_CACHE_KEY, "xxh3-%016llx%016llx-%llu", (unsigned long long)digest.high64,
+    snprintf(out, FILE_CACHE_KEY, FILE_CACHE_DIGEST "%016llx%016llx-%llu", (unsigned long long)digest.high64,
              (unsigned long long)digest.low64, (unsigned long long)st.st_size);
     memo_put(question, out, FILE_CACHE_KEY);
-    latest.question = question;
-    memcpy(latest.key, out, FILE_CACHE_KEY);
+    latest->question = question;
+    memcpy(latest->key, out, FILE_CACHE_KEY);
     return true;
 }
 
@@ -185,32 +189,67 @@ bool file_cache_put(const char *key, int fd)
 
 /* ---- files without a build-id ---- */
 
-bool file_cache_note(struct store *s, const char *path, const char *key, struct drd_error *e)
+static void note_name(const char *path, uint64_t stamp, char out[NOTE_NAME])
 {
+    if (stamp)
+        snprintf(out, NOTE_NAME, "%016" PRIx64 ":%s", stamp, path);
+    else
+        snprintf(out, NOTE_NAME, "%s", path);
+}
+
+bool file_cache_note(struct store *s, const char *path, uint64_t stamp, const char *key, struct drd_error *e)
+{
+    char name[NOTE_NAME];
+    note_name(path, stamp, name);
     if (!store_execute(
             s, "CREATE TABLE IF NOT EXISTS kept_file(path TEXT PRIMARY KEY, key TEXT NOT NULL) WITHOUT ROWID", e))
         return false;
     sqlite3_stmt *st = store_prepare(s, "INSERT OR IGNORE INTO kept_file VALUES(?1, ?2)", e);
     if (!st)
         return false;
-    sqlite3_bind_text(st, 1, path, -1, SQLITE_STATIC);
+    sqlite3_bind_text(st, 1, name, -1, SQLITE_STATIC);
     sqlite3_bind_text(st, 2, key, -1, SQLITE_STATIC);
     bool ok = sqlite3_step(st) == SQLITE_DONE || store_failed(s, e);
     sqlite3_finalize(st);
     return ok;
 }
 
-bool file_cache_noted(struct store *s, const char *path, char out[FILE_CACHE_KEY])
+bool file_cache_noted(struct store *s, const char *path, uint64_t stamp, char out[FILE_CACHE_KEY])
 {
     struct drd_error ignored;
+    char name[NOTE_NAME];
+    note_name(path, stamp, name);
     *out = 0;
     if (pack_is_table(s, "kept_file", &ignored) <= 0)
         return false;
     sqlite3_stmt *st = store_prepare(s, "SELECT key FROM kept_file WHERE path = ?1", &ignored);
     if (st)
-        sqlite3_bind_text(st, 1, path, -1, SQLITE_STATIC);
+        sqlite3_bind_text(st, 1, name, -1, SQLITE_STATIC);
     if (st && sqlite3_step(st) == SQLITE_ROW && sqlite3_column_text(st, 0))
         snprintf(out, FILE_CACHE_KEY, "%s", (const char *)sqlite3_column_text(st, 0));
     sqlite3_finalize(st);
     return *out;
+}
+
+bool file_cache_notes_copy(struct store *from, struct store *to, void (*differs)(void *context, const char *path),
+                           void *context, struct drd_error *e)
+{
+    const int is_there = pack_is_table(from, "kept_file", e);
+    if (is_there <= 0)
+        return is_there == 0;
+
+    sqlite3_stmt *st = store_prepare(from, "SELECT path, key FROM kept_file", e);
+    bool ok = st != NULL;
+    while (ok && sqlite3_step(st) == SQLITE_ROW) {
+        char known[FILE_CACHE_KEY];
+        const char *name = (const char *)sqlite3_column_text(st, 0);
+        const char *key = (const char *)sqlite3_column_text(st, 1);
+        if (!name || !key)
+            continue;
+        if (differs && file_cache_noted(to, name, 0, known) && strcmp(known, key) != 0)
+            differs(context, name);
+        ok = file_cache_note(to, name, 0, key, e);
+    }
+    sqlite3_finalize(st);
+    return ok;
 }

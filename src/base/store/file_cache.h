@@ -7,6 +7,7 @@
 #include "store/store.h"
 
 #define FILE_CACHE_KEY 160
+#define FILE_CACHE_DIGEST "xxh3-"    /* begins a key that is a digest */
 #define FILE_CACHE_MOST (2ull << 30) /* bytes: of more, those go that were not used for the longest time */
 
 /* What a file is known by: its build-id (hex), or a digest where it has none. False: it cannot be read. */
@@ -19,8 +20,12 @@ int file_cache_open(const char *key);         /* -1: it is not there */
 int file_cache_directory(const char *below, bool make);
 bool file_cache_path(const char *below, bool make, char *path); /* The same as char path[PATH_MAX]. */
 
-/* Files without a build-id: the run says by which key they are known. Within a transaction. */
-bool file_cache_note(struct store *s, const char *path, const char *key, struct drd_error *e);
-bool file_cache_noted(struct store *s, const char *path, char out[FILE_CACHE_KEY]);
+/* The run notes the key of each file without a build-id. `stamp` is the one that the streams have for the file
+ * (trace/handed.h), or 0. Notes are written within a transaction. */
+bool file_cache_note(struct store *s, const char *path, uint64_t stamp, const char *key, struct drd_error *e);
+bool file_cache_noted(struct store *s, const char *path, uint64_t stamp, char out[FILE_CACHE_KEY]);
+/* Gives `to` the notes that it lacks. `differs`, unless NULL, gets each path for which `to` has another key. */
+bool file_cache_notes_copy(struct store *from, struct store *to, void (*differs)(void *context, const char *path),
+                           void *context, struct drd_error *e);
 
 #endif

@@ -12,7 +12,6 @@
 
 #include "store/carried.h"
 #include "store/file_cache.h"
-#include "store/hosts.h"
 #include "store/internal.h"
 #include "store/mask.h"
 #include "store/objects.h"
@@ -54,9 +53,9 @@ bool pack_path_good(const char *path)
     return true;
 }
 
-void pack_second_path(const char *path, const char *build_id, char *out, size_t size)
+void pack_second_path(const char *path, const char *key, char *out, size_t size)
 {
-    snprintf(out, size, "/kept/%s%s", *build_id ? build_id : "none", path);
+    snprintf(out, size, "/kept/%s%s", key, path);
 }
 
 /* ---- making one ---- */
@@ -433,24 +432,4 @@ bool pack_add_from(struct store *s, const char *path, struct store *from, const 
     bool ok = pack_extract(from, f, fd, e) && pack_add(s, path, fd, f->build_id, &stored, e);
     close(fd);
     return ok;
-}
-
-int pack_extract_path(struct store *s, const char *path, const char *build_id, int fd, struct drd_error *e)
-{
-    struct pack_file f = { 0 };
-    int found = pack_is_table(s, "packed_file", e);
-    if (found <= 0)
-        return found;
-    sqlite3_stmt *st = store_prepare(s, "SELECT " FILE_COLUMNS " FROM packed_file WHERE build_id = ?2 AND (path = ?1 OR"
-                                        " (?2 <> '' AND path GLOB '" HOST_TREES "*' AND substr(path, -length(?1)) = ?1))", e);
-    if (!st)
-        return -1;
-    sqlite3_bind_text(st, 1, path, -1, SQLITE_STATIC);
-    sqlite3_bind_text(st, 2, build_id, -1, SQLITE_STATIC);
-    found = step(s, st, e);
-    if (found > 0 && (!file_read(s, st, &f, e) || !pack_extract(s, &f, fd, e)))
-        found = -1;
-    free(f.path);
-    sqlite3_finalize(st);
-    return found;
 }

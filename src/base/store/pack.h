@@ -46,8 +46,8 @@ void pack_withheld_report(struct store *s, void (*warn)(const char *text));
 /* The same for a packed file of another run. */
 bool pack_add_from(struct store *s, const char *path, struct store *from, const struct pack_file *file, struct drd_error *e);
 
-/* A path has one file in a pack. Another build that stood there too goes by this name: "/kept/BUILD-ID/PATH". */
-void pack_second_path(const char *path, const char *build_id, char *out, size_t size);
+/* A path has one file in a pack. Another build that stood there too goes by this name: "/kept/KEY/PATH" (store/file_cache.h). */
+void pack_second_path(const char *path, const char *key, char *out, size_t size);
 
 /* --- reading one --- */
 
@@ -55,8 +55,6 @@ void pack_second_path(const char *path, const char *build_id, char *out, size_t 
 bool pack_files(struct store *s, struct pack_file **out, size_t *count, struct drd_error *e);
 /* Write the content of a file to `fd`, checked. Exits CANNOT where the content is not there, FATAL where it is damaged. */
 bool pack_extract(struct store *s, const struct pack_file *file, int fd, struct drd_error *e);
-/* The same for the file of this path, if it has this build-id: 1 written, 0 there is none, -1 error. */
-int pack_extract_path(struct store *s, const char *path, const char *build_id, int fd, struct drd_error *e);
 
 /* --- objects/ --- */
 

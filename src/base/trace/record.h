@@ -139,5 +139,6 @@ enum trace_output {
  *   "random" bin 16             the bytes of AT_RANDOM
  *   "auxv" bin                  the auxiliary vector
  *   "cpuid" bin                 the program's answers to cpuid, as struct cpuid_leaf (trace/cpuid.h). Not in older runs
+ *   "stamps" array of int       for each object without a build-id, its handed_stamp (trace/handed.h); else 0. Not in simulations
  *   "objects" array of [path str, base int, build_id bin]   what the loader had mapped, in its order */
 #endif

@@ -4,7 +4,7 @@
  *   run              struct spool_run, mapped shared by the recorder and by every node
  *   PPPPPP.SSSSSS    segment S of the stream of process P (decimal, six digits), SPOOL_SEGMENT bytes each
  *   programs         a socket: each program hands over a descriptor of its own file, with a byte that says how long its
- *                    build-id is, the build-id, and the path
+ *                    build-id is, the build-id, its stamp (trace/handed.h), and the path
  *   uUSER/           segments of processes that became this user
  * The stream of a process is the concatenation of its segments; records cross segment borders freely.
  * A long record that is much like an earlier one may be told by what differs, see SPOOL_REPEATED: in the spool alone.
@@ -209,7 +209,7 @@ struct spool_run {
         uint32_t process;    /* release-stored behind the rest; 0: nothing yet */
         uint64_t device, inode, changed, size;
     } linker_cache;
-    uint64_t handed[SPOOL_HANDED]; /* path and build-id, hashed, of files that the recorder has, or need not have: shim/handover.c */
+    uint64_t handed[SPOOL_HANDED]; /* path and build, hashed, of files that the recorder has, or need not have: shim/handover.c */
     uint32_t has_schedule; /* threads are held: trace/schedule.h */
     struct cpuid_table cpuid;
     uint32_t slow; /* enum slow_path of trace/slow.h */

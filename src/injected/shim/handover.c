@@ -50,29 +50,33 @@ static long recorder_open(void)
     return error ? error : fd;
 }
 
-/* Most programs of a run start many times. Where the file has no build-id, another one may stand at its path. */
-static uint64_t *place_of(const char *path, const uint8_t *build_id, size_t length, uint64_t *key)
+/* Most programs of a run start many times. Without a build-id, the stamp tells the builds at one path apart. */
+static uint64_t *place_of(const char *path, const uint8_t *build_id, size_t length, uint64_t stamp, uint64_t *key)
 {
-    uint64_t hash = 0xcbf29ce484222325u; /* FNV-1a */
+    uint64_t hash = 0xcbf29ce484222325u ^ (length ? 0 : stamp); /* FNV-1a */
     for (const char *c = path; *c; c++)
         hash = (hash ^ (uint8_t)*c) * 0x100000001b3u;
     for (size_t i = 0; i < length; i++)
         hash = (hash ^ build_id[i]) * 0x100000001b3u;
     *key = hash | 1;
-    return length && stream.run ? &stream.run->handed[(hash >> 32) % SPOOL_HANDED] : NULL;
+    return stream.run ? &stream.run->handed[(hash >> 32) % SPOOL_HANDED] : NULL;
 }
 
 static bool hand_over(int fd, const char *path, const uint8_t *build_id, size_t length)
 {
+    struct stat file;
+    uint64_t stamp = RAW(SYS_fstat, fd, &file) ? 0 : handed_stamp(&file);
     union {
         struct cmsghdr head;
         char room[CMSG_SPACE(sizeof(int))];
     } control = {.head = {.cmsg_len = CMSG_LEN(sizeof(int)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS}};
     uint8_t id_length = (uint8_t)(length < SPOOL_BUILD_ID ? length : SPOOL_BUILD_ID);
-    struct iovec words[3] = {
-        {&id_length, 1}, {(void *)(uintptr_t)build_id, id_length}, {(void *)(uintptr_t)path, strlen(path)}};
+    struct iovec words[4] = {{&id_length, 1},
+                             {(void *)(uintptr_t)build_id, id_length},
+                             {&stamp, sizeof stamp},
+                             {(void *)(uintptr_t)path, strlen(path)}};
     const struct msghdr message = {
-        .msg_iov = words, .msg_iovlen = 3, .msg_control = &control, .msg_controllen = sizeof control};
+        .msg_iov = words, .msg_iovlen = 4, .msg_control = &control, .msg_controllen = sizeof control};
     long to = recorder_open();
     if (to < 0)
         return false;
@@ -120,9 +124,9 @@ void fault_hand_over(uintptr_t address)
     RAW(SYS_close, to);
 }
 
-void program_hand_over(const char *path, const uint8_t *build_id, size_t length)
+void program_hand_over(const char *path, const uint8_t *build_id, size_t length, uint64_t stamp)
 {
-    uint64_t key, *place = place_of(path, build_id, length, &key);
+    uint64_t key, *place = place_of(path, build_id, length, stamp, &key);
     if (loader_program_file() < 0 || (place && *place == key))
         return;
     if (hand_over(loader_program_file(), path, build_id, length) && place)
@@ -137,9 +141,15 @@ static bool is_older(long fd)
            (uint64_t)st.st_ctim.tv_sec * 1000000000u + (uint64_t)st.st_ctim.tv_nsec < stream.run->began;
 }
 
+uint64_t library_stamp(const char *path)
+{
+    struct stat file;
+    return RAW(SYS_stat, path, &file) ? 0 : handed_stamp(&file);
+}
+
 void library_hand_over(const char *path, const uint8_t *build_id, size_t length)
 {
-    uint64_t key, *place = place_of(path, build_id, length, &key);
+    uint64_t key, *place = place_of(path, build_id, length, length ? 0 : library_stamp(path), &key);
     if (*path != '/' || (place && *place == key))
         return;
     long fd = RAW(SYS_open, path, O_RDONLY | O_CLOEXEC, 0);

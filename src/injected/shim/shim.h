@@ -561,7 +561,8 @@ void reach_leave(long before);
 bool installed_is_data(int fd, const struct stat *st); /* a large read-only file of an installed program */
 
 /* handover.c */
-void program_hand_over(const char *path, const uint8_t *build_id, size_t length);
+void program_hand_over(const char *path, const uint8_t *build_id, size_t length, uint64_t stamp);
+uint64_t library_stamp(const char *path); /* see trace/handed.h; 0: there is no such file */
 void fault_hand_over(uintptr_t address); /* of an access that is about to end the process */
 void library_hand_over(const char *path, const uint8_t *build_id, size_t length); /* if it is younger than the run */
 

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "shim/door.h"
+#include "trace/handed.h"
 
 char *const *shim_environment;
 unsigned shim_slow;
@@ -209,7 +210,9 @@ struct object_walk {
     const char *program;
     const uint8_t *program_id; /* its build-id */
     size_t program_id_length;
+    uint64_t program_stamp;
     bool hands_over;
+    bool writes_stamps; /* and not the objects */
 };
 
 static int object_visit(struct dl_phdr_info *info, size_t size, void *context)
@@ -234,12 +237,16 @@ static int object_visit(struct dl_phdr_info *info, size_t size, void *context)
     }
     if (walk->hands_over && walk->count)
         library_hand_over(path, id, length);
-    if (walk->p) {
+    if (walk->writes_stamps && length) {
+        walk->p = pack_int(walk->p, 0);
+    } else if (walk->writes_stamps) {
+        walk->p = pack_int(walk->p, (int64_t)(walk->count ? library_stamp(path) : walk->program_stamp));
+    } else if (walk->p) {
         walk->p = put_text(pack_array_header(walk->p, 3), path);
         walk->p = put_bytes(pack_int(walk->p, (int64_t)info->dlpi_addr), id, length);
     }
     walk->count++;
-    walk->bytes += strlen(path) + length + 4 * PACK_MAX;
+    walk->bytes += strlen(path) + length + 5 * PACK_MAX;
     return 0;
 }
 
@@ -379,6 +386,7 @@ static void deleted_forget(char *path)
 /* The record of START, as far as it is there: what the program changes is written down before it runs. */
 static struct {
     char program[4096];
+    uint64_t stamp; /* of the program */
     uint8_t *end;
 } begun;
 
@@ -386,9 +394,12 @@ static struct {
 static void hand_over(void)
 {
     struct object_walk walk = {.program = begun.program};
+    struct stat file;
     dl_iterate_phdr(object_visit, &walk);
-    if (!simulated)
-        program_hand_over(begun.program, walk.program_id, walk.program_id_length);
+    if (simulated)
+        return;
+    begun.stamp = walk.program_id_length || RAW(SYS_fstat, loader_program_file(), &file) ? 0 : handed_stamp(&file);
+    program_hand_over(begun.program, walk.program_id, walk.program_id_length, begun.stamp);
 }
 
 static bool start_record(uint32_t parent, bool same_pid, uint64_t ignored, uint64_t blocked, bool is_linking)
@@ -413,7 +424,7 @@ static bool start_record(uint32_t parent, bool same_pid, uint64_t ignored, uint6
     if (!stream_reserve(bytes))
         return false;
     const int64_t outputs = outputs_told(stream.slot);
-    const uint32_t pairs = 26u + (outputs != OUTPUTS_USUAL) + tsc_is_decoded + java_reads_applies;
+    const uint32_t pairs = 26u + (outputs != OUTPUTS_USUAL) + tsc_is_decoded + java_reads_applies + !simulated;
     uint8_t *p = pack_map_header(pack_int(pack_array_header(stream.at, is_linking ? 3 : 2), TRACE_START), pairs);
     p = put_common(p, "exec", parent, same_pid);
     p = put_pair(put_pair(p, "exe", exe), "program", program);
@@ -444,7 +455,13 @@ static bool start_complete(const uint8_t *linked, size_t linked_bytes)
     dl_iterate_phdr(object_visit, &walk);
     if (!stream_reserve((size_t)(begun.end - stream.at) + 64 + walk.bytes + linked_bytes))
         return false;
-    walk = (struct object_walk){.program = begun.program, .p = pack_array_header(put_text(begun.end, "objects"), walk.count)};
+    const uint32_t count = walk.count;
+    walk = (struct object_walk){.program = begun.program, .program_stamp = begun.stamp, .p = begun.end, .writes_stamps = true};
+    if (!simulated) { /* A simulation is the same on each machine, and its nodes replace no real file. */
+        walk.p = pack_array_header(put_text(walk.p, "stamps"), count);
+        dl_iterate_phdr(object_visit, &walk);
+    }
+    walk = (struct object_walk){.program = begun.program, .p = pack_array_header(put_text(walk.p, "objects"), count)};
     dl_iterate_phdr(object_visit, &walk);
     if (linked) {
         walk.p = pack_array_header(walk.p, stream.linked);

@@ -1,38 +1,17 @@
 #include "probe/process_files.h"
 
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include "replay/mapped.h"
 #include "replay/recorded_file.h"
-#include "store/pack.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
-static int packed_open(struct store *s, const char *path, const struct build_id *id)
-{
-    char hex[2 * BUILD_ID_MAX + 1] = "";
-    const int fd = memfd_create("drd-program", MFD_CLOEXEC);
-    if (id->length)
-        build_id_text(id, hex, sizeof hex);
-    if (fd >= 0 && pack_extract_path(s, path, hex, fd, NULL) > 0)
-        return fd;
-    if (fd >= 0)
-        close(fd);
-    return -1;
-}
-
-int process_file_open(struct store *s, const char *path, const struct build_id *id)
-{
-    const int fd = recorded_file_open(s, path, id);
-    return fd >= 0 ? fd : packed_open(s, path, id);
-}
-
 static void file_add(struct process_files *f, const char *path, uint64_t base, const struct build_id *id)
 {
-    const int fd = process_file_open(f->store, path, id);
+    const int fd = recorded_file_find(f->store, path, id);
     f->lacks_file |= fd < 0 && *path == '/';
     if (fd < 0)
         return;

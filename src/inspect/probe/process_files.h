@@ -17,8 +17,6 @@ struct process_files {
 struct program *process_files_open(struct process_files *f, struct store *s, const struct store_process *p,
                                    uint64_t until);
 void process_files_close(struct process_files *f);
-/* One of those files, from this machine or from the run. -1: it is gone. */
-int process_file_open(struct store *s, const char *path, const struct build_id *id);
 
 /* Whether a forked process soon listens or waits for sockets, as a daemon does. A child that saves a snapshot does not.
  */

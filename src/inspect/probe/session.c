@@ -475,8 +475,7 @@ static void program_choose(struct session *s)
     const size_t count = tracer_objects(s->tracer, &file);
     uint64_t key = 1;
     for (size_t i = 0; i < count; i++)
-        key = key * 31 + map_key(file[i].path, strlen(file[i].path)) + file[i].base +
-              map_key(file[i].id.byte, file[i].id.length);
+        key = key * 31 + map_key(file[i].path, strlen(file[i].path)) + file[i].base + build_id_key(&file[i].id);
     if (key != s->program_key) {
         program_close(s->program);
         s->program = program_open(file, count);

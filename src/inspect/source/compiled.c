@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "probe/process_files.h"
 #include "program/source_files.h"
 #include "replay/manifest.h"
+#include "replay/recorded_file.h"
 #include "store/commit.h"
 #include "trace/record.h"
 
@@ -15,7 +15,7 @@ void compiled_object_visit(struct store *s, const char *path, const struct build
 {
     char copy[32];
     char symbols[PATH_MAX];
-    const int fd = commit_may_build(path) ? process_file_open(s, path, id) : -1;
+    const int fd = commit_may_build(path) ? recorded_file_find(s, path, id) : -1;
     if (fd < 0)
         return;
     snprintf(copy, sizeof copy, "/proc/self/fd/%d", fd);

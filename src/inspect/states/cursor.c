@@ -52,7 +52,7 @@ static struct binary *binary_get(struct cursor *c)
         return b;
 
     const size_t files = tracer_objects(c->in->tracer, &file);
-    const uint64_t key = files ? map_text_key(file->path) + file->base + map_key(file->id.byte, file->id.length) : 0;
+    const uint64_t key = files ? map_text_key(file->path) + file->base + build_id_key(&file->id) : 0;
     for (size_t i = 0; i < check->binaries; i++)
         b = check->binary[i]->key == key ? check->binary[i] : b;
     if (!b) {

@@ -61,7 +61,7 @@ static void statement_add(void *context, const struct changed_statement *s)
 static const struct object *object_read(struct executions *all, const struct run_files *files,
                                         const struct tracer_object *file)
 {
-    const uint64_t key = map_pair_key(map_text_key(file->path), map_key(file->id.byte, file->id.length));
+    const uint64_t key = map_pair_key(map_text_key(file->path), build_id_key(&file->id));
     struct object *o = map_get(&all->objects, key);
     if (o)
         return o;

@@ -1,13 +1,16 @@
 #include "failure/process_version.h"
 
 #include <ctype.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <zlib.h>
 
 #include "program/go_release.h"
 #include "results/lines.h"
 #include "store/redact.h"
+#include "store/started_file.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -20,6 +23,7 @@
 
 struct reading {
     struct process_version *out;
+    struct store *store;
     struct lines lines;
     size_t lines_read;
     bool has_logged, has_sent;
@@ -41,38 +45,35 @@ static void mark_add(struct process_version *v, enum version_source source, cons
 
 /* ---- the program's file ---- */
 
-/* "objects" is an array of [path, base, build id]. The program comes first. */
-static bool recorded_build(const struct trace_event *start, struct build_id *id)
+static bool has_key(const char *path, const char *key)
 {
-    struct unpack u;
-    if (!trace_map_find(start->field_bytes[0], "objects", &u) || u.type != UNPACK_ARRAY || !u.data)
+    char id[FILE_CACHE_KEY] = "";
+    char present[FILE_CACHE_KEY];
+    struct build_id build;
+    const int fd = build_id_read(path, &build, NULL) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    if (fd < 0)
         return false;
-
-    const uint8_t *p = u.data;
-    const uint8_t *end = u.data + u.length;
-    for (int i = 0; p && i < 2 + TRACE_OBJECT_ELEMENTS; i++)
-        p = unpack_next(p, end, &u);
-    if (!p || u.type != UNPACK_BIN || !u.length || u.length > BUILD_ID_MAX)
-        return false;
-    memcpy(id->byte, u.data, u.length);
-    id->length = u.length;
-    return true;
+    if (build.length)
+        build_id_text(&build, id, sizeof id);
+    const bool is_same = file_cache_key(fd, id, present) && text_is(present, key);
+    close(fd);
+    return is_same;
 }
 
-/* An upgrade may have replaced the file since then, so it counts only if it has the recorded build id. */
+/* An upgrade may have replaced the file since then, so it counts only if it is the recorded build. */
 static void start_see(struct reading *r, const struct store_process *p, const struct trace_event *start)
 {
-    struct build_id recorded, present;
+    struct started_file program;
+    char key[FILE_CACHE_KEY];
     struct version version = {0};
-    if (!recorded_build(start, &recorded))
+    if (!started_file_read(start, 0, &program) || !started_file_key(r->store, &program, key))
         return;
-    build_id_text(&recorded, version.number, BUILD_SHOWN + 1);
+    text_copy(text_starts(key, FILE_CACHE_DIGEST) ? key + strlen(FILE_CACHE_DIGEST) : key, version.number,
+              BUILD_SHOWN + 1);
     mark_add(r->out, VERSION_BUILD, &version);
 
     struct go_release release;
-    const bool is_present = p->exe && go_release_read(p->exe, &release) && build_id_read(p->exe, &present, NULL) &&
-                            present.length == recorded.length && !memcmp(present.byte, recorded.byte, present.length);
-    if (!is_present)
+    if (!p->exe || !go_release_read(p->exe, &release) || !has_key(p->exe, key))
         return;
     text_copy(release.module, version.product, sizeof version.product);
     text_copy(release.version, version.number, sizeof version.number);
@@ -201,6 +202,7 @@ void process_version_read(struct process_version *v, struct store *s, const stru
     struct reading *r = xcalloc(1, sizeof *r);
     struct trace_event event;
     r->out = v;
+    r->store = s;
     r->jar_descriptor = -1;
     while (stream && stream_next(stream, &event, NULL) == 1 && event.sequence < EVENTS_READ)
         event_see(r, p, &event);

@@ -12,7 +12,7 @@ enum version_source {
     VERSION_SENT,   /* in a greeting or a header */
     VERSION_MODULE, /* Go's build information, if this machine has the recorded build */
     VERSION_JAR,    /* the name or the manifest of a jar, in the order in which they were opened */
-    VERSION_BUILD,  /* The number is the start of the build id. */
+    VERSION_BUILD,  /* The number is the start of the build id, or else of a digest. */
 };
 
 struct process_version {

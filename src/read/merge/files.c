@@ -65,35 +65,19 @@ static bool packed_add(struct recording *r, struct store *in, struct store *out,
     return ok;
 }
 
-static bool digest_add(const struct merge *m, const struct recording *r, struct store *out, const char *path,
-                       const char *key, struct drd_error *e)
+struct joining {
+    const struct merge *merge;
+    const struct recording *recording;
+};
+
+/* A file that has neither a build-id nor a stamp has one digest in a run. */
+static void digest_differs(void *context, const char *path)
 {
-    char known[FILE_CACHE_KEY];
-    const bool is_lost = file_cache_noted(out, path, known) && strcmp(known, key) != 0 && !r->host.tree;
-    if (is_lost && !is_replaceable(path))
-        merge_warn(m,
+    const struct joining *j = context;
+    if (!j->recording->host.tree && !is_replaceable(path))
+        merge_warn(j->merge,
                    "%s ran a different build of %s than an earlier run; to replay both, merge their packs (drd pack)",
-                   r->input->path, path);
-    return file_cache_note(out, path, key, e);
-}
-
-/* The digests of files that have no build-id. */
-static bool digests_add(const struct merge *m, const struct recording *r, struct store *in, struct store *out,
-                        struct drd_error *e)
-{
-    const int is_there = pack_is_table(in, "kept_file", e);
-    if (is_there <= 0)
-        return is_there == 0;
-
-    sqlite3_stmt *st = store_prepare(in, "SELECT path, key FROM kept_file", e);
-    bool ok = st != NULL;
-    while (ok && sqlite3_step(st) == SQLITE_ROW) {
-        const char *path = (const char *)sqlite3_column_text(st, 0);
-        const char *key = (const char *)sqlite3_column_text(st, 1);
-        ok = !path || !key || digest_add(m, r, out, path, key, e);
-    }
-    sqlite3_finalize(st);
-    return ok;
+                   j->recording->input->path, path);
 }
 
 bool merged_files_add(struct merge *m, struct recording *r, struct store *in, struct store *out, struct drd_error *e)
@@ -102,5 +86,5 @@ bool merged_files_add(struct merge *m, struct recording *r, struct store *in, st
     struct drd_error lost = {0};
     if (!carried_add_from(out, in, "drd_loader", r->loader, &lost))
         merge_warn(m, "%s; replay needs the same build of DRD", lost.message);
-    return packed_add(r, in, out, e) && digests_add(m, r, in, out, e);
+    return packed_add(r, in, out, e) && file_cache_notes_copy(in, out, digest_differs, &(struct joining){m, r}, e);
 }

@@ -8,7 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
+#include <zlib.h>
 
 #include "util/consulted.h"
 #include "util/text.h"
@@ -24,7 +27,7 @@ bool build_id_read(const char *path, struct build_id *out, struct drd_error *e)
     bool is_elf = elf && elf_kind(elf) == ELF_K_ELF;
     const void *id = NULL;
     ssize_t length = is_elf ? dwelf_elf_gnu_build_id(elf, &id) : 0;
-    out->length = 0;
+    *out = (struct build_id){0};
     if (length > 0 && length <= BUILD_ID_MAX) {
         memcpy(out->byte, id, (size_t)length);
         out->length = (size_t)length;
@@ -64,38 +67,57 @@ bool build_id_debug_file(const struct build_id *id, char *out, size_t size)
 }
 
 /* Leaves `name` as it is if the file has no section .gnu_debuglink. */
-static void link_read(const char *file, char *name, size_t size)
+static bool link_read(const char *file, char *name, size_t size, GElf_Word *checksum)
 {
     const int fd = open(file, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return;
-    GElf_Word checksum;
+        return false;
     elf_version(EV_CURRENT);
     Elf *elf = elf_begin(fd, ELF_C_READ_MMAP, NULL);
-    const char *link = elf ? dwelf_elf_gnu_debuglink(elf, &checksum) : NULL;
-    if (link)
+    const char *link = elf ? dwelf_elf_gnu_debuglink(elf, checksum) : NULL;
+    const bool has_link = link != NULL;
+    if (has_link)
         text_copy(text_base_name(link), name, size);
     elf_end(elf);
     close(fd);
+    return has_link;
+}
+
+static bool has_checksum(const char *path, GElf_Word checksum)
+{
+    struct stat st;
+    consulted_file(path);
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    void *data = fstat(fd, &st) ? MAP_FAILED : mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+    close(fd);
+    if (data == MAP_FAILED)
+        return false;
+    const bool is_same = crc32_z(0, data, (size_t)st.st_size) == checksum;
+    munmap(data, (size_t)st.st_size);
+    return is_same;
 }
 
 bool build_id_debug_file_of(const char *path, const char *copy, const struct build_id *id, char *out, size_t size)
 {
-    if (!id->length)
-        return false;
     if (build_id_debug_file(id, out, size))
         return true;
 
     char name[PATH_MAX];
+    GElf_Word checksum = 0;
     snprintf(name, sizeof name, "%s.debug", text_base_name(path));
-    link_read(copy, name, sizeof name);
+    if (!link_read(copy, name, sizeof name, &checksum) && !id->length)
+        return false;
     const int directory = (int)(text_base_name(path) - path);
     const struct {
         const char *root, *below;
     } places[] = {{"", ""}, {"", ".debug/"}, {build_id_debug_directory(), ""}};
     for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
         const int length = snprintf(out, size, "%s%.*s%s%s", places[i].root, directory, path, places[i].below, name);
-        if ((size_t)length < size && !text_is(out, path) && is_of_build(out, id))
+        if ((size_t)length >= size || text_is(out, path))
+            continue;
+        if (id->length ? is_of_build(out, id) : has_checksum(out, checksum))
             return true;
     }
     return false;

@@ -12,6 +12,7 @@
 #include "store/commit.h"
 #include "store/file_cache.h"
 #include "store/pack.h"
+#include "store/started_file.h"
 #include "trace/handed.h"
 #include "util/text.h"
 #include "util/unix_socket.h"
@@ -21,21 +22,26 @@
 
 static bool is_held(const struct executed_list *l, const struct executed *one)
 {
-    for (size_t i = 0; i < l->count; i++)
-        if (!strcmp(l->item[i].path, one->path) && !strcmp(l->item[i].build_id, one->build_id))
+    for (const struct executed *held = l->item; held < l->item + l->count; held++) {
+        const bool is_alike = held->is_stamped == one->is_stamped && (!one->is_stamped || held->stamp == one->stamp);
+        if (is_alike && !strcmp(held->path, one->path) && !strcmp(held->build_id, one->build_id))
             return true;
+    }
     return false;
 }
 
-/* What program_hand_over (shim/handover.c) says: a byte that is the length of the build-id, the build-id, the path. */
+/* What hand_over (shim/handover.c) says: a byte with the length of the build-id, the build-id, the stamp, the path. */
 static bool read_words(const uint8_t *words, size_t length, struct executed *out)
 {
-    size_t id = length ? words[0] : 0;
-    if (length < 2 + id || id > SPOOL_BUILD_ID)
+    const size_t id = length ? words[0] : 0;
+    const size_t path = 1 + id + sizeof out->stamp;
+    if (length <= path || id > SPOOL_BUILD_ID)
         return false;
     for (size_t i = 0; i < id; i++)
         snprintf(out->build_id + 2 * i, 3, "%02x", words[1 + i]);
-    out->path = strndup((const char *)words + 1 + id, length - 1 - id);
+    memcpy(&out->stamp, words + 1 + id, sizeof out->stamp);
+    out->is_stamped = !id;
+    out->path = strndup((const char *)words + path, length - path);
     return out->path;
 }
 
@@ -61,21 +67,21 @@ static bool is_own(const char *path)
 }
 
 /* Unless it is held already, or has changed since the run began: then this may be another build. */
-static void hold_path(struct executed_list *l, const struct unpack *path, const struct unpack *id, uint64_t began,
-                      bool is_optional)
+static void hold_path(struct executed_list *l, const struct started_file *file, uint64_t began, bool is_simulated)
 {
     struct stat st;
-    struct executed one = {.fd = -1, .is_optional = is_optional};
-    if (!began || path->type != UNPACK_STR || !path->length || path->data[0] != '/' || id->length > SPOOL_BUILD_ID)
+    struct executed one = {
+        .fd = -1, .stamp = file->stamp, .is_stamped = file->stamp != 0, .is_optional = is_simulated && *file->build_id};
+    if (!began || *file->path != '/')
         return;
-    for (size_t i = 0; i < id->length; i++)
-        snprintf(one.build_id + 2 * i, 3, "%02x", id->data[i]);
-    one.path = strndup((const char *)path->data, path->length);
+    text_copy(file->build_id, one.build_id, sizeof one.build_id);
+    one.path = strdup(file->path);
     if (one.path && !is_own(one.path) && !is_held(l, &one))
         one.fd = open(one.path, O_RDONLY | O_CLOEXEC);
     bool is_good = one.fd >= 0 && !fstat(one.fd, &st) &&
                    (uint64_t)st.st_ctim.tv_sec * 1000000000u + (uint64_t)st.st_ctim.tv_nsec < began;
     if (is_good) {
+        one.stamp = one.stamp ?: handed_stamp(&st);
         hold(l, one);
         return;
     }
@@ -84,45 +90,37 @@ static void hold_path(struct executed_list *l, const struct unpack *path, const 
     free(one.path);
 }
 
-/* Holds the libraries of a process. In a simulation, holds its program too. */
+/* Holds the libraries of a process. In a simulation, holds its program too: a recorded program hands itself over. */
 void executed_start(struct executed_list *l, const struct trace_event *start, uint64_t began, bool is_simulated)
 {
-    struct unpack all, one, path, id;
-    if (!trace_map_find(start->field_bytes[0], "objects", &all) || all.type != UNPACK_ARRAY || !all.data)
-        return;
-
-    const uint8_t *end = all.data + all.length, *p = unpack_next(all.data, end, &all);
-    for (uint32_t i = 0; i < all.count && p; i++) { /* [path, address, id]; the program comes first */
-        p = unpack_next(p, end, &one);
-        p = p ? unpack_next(p, end, &path) : NULL;
-        p = p ? unpack_skip(p, end) : NULL;
-        p = p ? unpack_next(p, end, &id) : NULL;
-        if (!p || (!i && !trace_map_find(start->field_bytes[0], "program", &path)))
-            continue;
-        if (is_simulated || i > 0) /* a recorded program hands itself over */
-            hold_path(l, &path, &id, began, is_simulated && id.length);
-    }
+    struct started_file file;
+    for (size_t i = is_simulated ? 0 : 1; started_file_read(start, i, &file); i++)
+        hold_path(l, &file, began, is_simulated);
 }
 
-static bool is_path_held(const struct executed_list *l, const struct trace_bytes *path)
+static bool is_path_held(const struct executed_list *l, const char *path)
 {
     for (size_t i = 0; i < l->count; i++)
-        if (path->data && strlen(l->item[i].path) == path->length && !memcmp(l->item[i].path, path->data, path->length))
+        if (!l->item[i].is_stamped && !strcmp(l->item[i].path, path))
             return true;
     return false;
 }
 
 void executed_image(struct executed_list *l, const struct trace_event *image, uint64_t began, bool is_simulated)
 {
-    const struct trace_bytes *name = &image->field_bytes[0], *build = &image->field_bytes[3];
-    const struct unpack path = {.type = UNPACK_STR, .data = name->data, .length = (uint32_t)name->length};
-    const struct unpack id = {.type = UNPACK_BIN, .data = build->data, .length = (uint32_t)build->length};
+    const struct trace_bytes *name = &image->field_bytes[0], *id = &image->field_bytes[3];
     const bool is_library = image->field[1] != 0;
     if (is_simulated && !is_library) /* A data file would need a digest, and a JDK has one of over 100 MB. */
         return;
+    struct started_file file = {0};
+    if (!name->data || name->length >= sizeof file.path || id->length > SPOOL_BUILD_ID)
+        return;
+    memcpy(file.path, name->data, name->length);
+    for (size_t i = 0; i < id->length; i++)
+        snprintf(file.build_id + 2 * i, 3, "%02x", id->data[i]);
     /* Only the first piece of a library has its build-id. A data file has none. */
-    if (id.length || !is_path_held(l, name))
-        hold_path(l, &path, &id, began, is_simulated && id.length);
+    if (id->length || !is_path_held(l, file.path))
+        hold_path(l, &file, began, is_simulated);
 }
 
 bool executed_begin(struct executed_list *l, const struct spool *spool)
@@ -135,7 +133,7 @@ bool executed_begin(struct executed_list *l, const struct spool *spool)
 
 void executed_look(struct executed_list *l)
 {
-    uint8_t words[1 + SPOOL_BUILD_ID + PATH_MAX];
+    uint8_t words[1 + SPOOL_BUILD_ID + sizeof(uint64_t) + PATH_MAX];
     union {
         struct cmsghdr head;
         char room[CMSG_SPACE(sizeof(int))];
@@ -169,6 +167,13 @@ static bool is_still_there(const struct executed *one)
            held.st_ino == there.st_ino;
 }
 
+/* `cp` writes another build into the very file that is held. */
+static bool is_overwritten(const struct executed *one)
+{
+    struct stat st;
+    return one->stamp && !fstat(one->fd, &st) && handed_stamp(&st) != one->stamp;
+}
+
 /* What a test has built there will be gone soon. */
 static bool is_temporary(const struct executed *one)
 {
@@ -189,14 +194,14 @@ static bool is_taken(const struct executed_list *l, size_t item)
 }
 
 /* False: the file contains a secret. */
-static bool keep_in_run(struct executed_list *l, size_t i, struct store *s)
+static bool keep_in_run(struct executed_list *l, size_t i, const char *key, struct store *s)
 {
     uint64_t stored;
     char path[PATH_MAX];
     struct drd_error ignored; /* one that cannot be packed is missed by the replay, not by the run */
     snprintf(path, sizeof path, "%s", l->item[i].path);
     if (is_taken(l, i))
-        pack_second_path(l->item[i].path, l->item[i].build_id, path, sizeof path);
+        pack_second_path(l->item[i].path, key, path, sizeof path);
     pack_add(s, path, l->item[i].fd, l->item[i].build_id, &stored, &ignored);
     return !pack_is_withheld(s, l->item[i].fd);
 }
@@ -206,7 +211,7 @@ static bool key_note(const struct executed *one, struct store *s, char key[FILE_
 {
     struct drd_error ignored;
     return file_cache_key(one->fd, one->build_id, key) &&
-           (*one->build_id || file_cache_note(s, one->path, key, &ignored));
+           (*one->build_id || file_cache_note(s, one->path, one->is_stamped ? one->stamp : 0, key, &ignored));
 }
 
 /* What ld.so maps while it works: its length has a part in where the libraries lie. */
@@ -245,19 +250,21 @@ bool executed_keep(struct executed_list *l, struct store *s, struct drd_error *e
         hold_linker_cache(l);
     for (size_t i = 0; i < l->count; i++) {
         const struct executed *one = &l->item[i];
+        if (is_overwritten(one))
+            continue;
         if (one->is_optional)
             file_cache_put(one->build_id, one->fd);
         if (one->is_optional || !pack_path_good(one->path))
             continue;
         /* A file that is still there stays until `make` or a package upgrade replaces it. */
-        char key[FILE_CACHE_KEY];
+        char key[FILE_CACHE_KEY] = "none";
         bool has_key = key_note(one, s, key);
         if (is_still_there(one) && ((has_key && file_cache_put(key, one->fd)) || !is_temporary(one)))
             continue;
         if (!any && !pack_tables(s, e))
             return false;
         any = true;
-        if (!keep_in_run(l, i, s) && has_key)
+        if (!keep_in_run(l, i, key, s) && has_key)
             file_cache_put(key, one->fd);
     }
     return true;

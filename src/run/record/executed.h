@@ -14,6 +14,8 @@ struct executed {
     int fd;
     char *path;
     char build_id[129]; /* hex; "" if it has none */
+    uint64_t stamp;     /* of the file when it ran (trace/handed.h) */
+    bool is_stamped;    /* the streams have that stamp */
     bool is_optional;   /* it goes into the cache if it can, and never into the run */
 };
 

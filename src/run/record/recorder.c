@@ -30,6 +30,7 @@
 #include "record/launch.h"
 #include "record/pace.h"
 #include "record/worker.h"
+#include "store/file_cache.h"
 #include "store/hosts.h"
 #include "store/live.h"
 #include "store/mask.h"
@@ -1040,6 +1041,16 @@ static bool command_note(const struct recorder *r, struct drd_error *e)
     return true;
 }
 
+/* A resumed run begins with its parent's streams, and so has its parent's files. */
+static bool digests_inherit(struct recorder *r, struct drd_error *e)
+{
+    const bool is_resumed = r->options->parent && r->options->files == COMMIT_FILES_RESUMED;
+    struct store *parent = is_resumed ? store_open(r->options->parent, STORE_READ, NULL) : NULL;
+    const bool ok = !parent || file_cache_notes_copy(parent, r->store, NULL, NULL, e);
+    store_close(parent);
+    return ok;
+}
+
 static bool close_run(struct recorder *r, struct recorder_result *result, struct drd_error *e)
 {
     char text[32];
@@ -1049,7 +1060,7 @@ static bool close_run(struct recorder *r, struct recorder_result *result, struct
                 spool_state(&r->spool, r->active[i]) == SPOOL_RUNNING;
     note_statuses(r);
     snprintf(text, sizeof text, "%d", result->exit_code);
-    if (!finish_run(&r->lanes, lane_alive, OUTLIVED_REASON, &result->summary, e) ||
+    if (!digests_inherit(r, e) || !finish_run(&r->lanes, lane_alive, OUTLIVED_REASON, &result->summary, e) ||
         !store_fact_set(r->store, "exit_status", text, e) || !command_note(r, e))
         return false;
     if (r->options->parent && !commit_settle(r->store, r->options->parent, r->options->files, e))

@@ -11,7 +11,6 @@
 
 #include "replay/attempts.h"
 #include "replay/linked.h"
-#include "replay/missing.h"
 #include "replay/recorded_by.h"
 #include "replay/recorded_file.h"
 #include "replay/session.h"
@@ -40,20 +39,8 @@ static bool copy(int from, int fd)
 /* From the run, or from the files that were kept for all runs. */
 static bool extract(const struct replay *r, const struct manifest *m, const struct build_id *build, int fd)
 {
-    char second[2 * PATH_MAX], id[2 * BUILD_ID_MAX + 1] = "";
-    struct drd_error ignored;
-    if (build->length)
-        build_id_text(build, id, sizeof id);
-    pack_second_path(m->program, id, second, sizeof second);
-    return pack_extract_path(r->store, m->program, id, fd, &ignored) > 0 ||
-           pack_extract_path(r->store, second, id, fd, &ignored) > 0 || copy(recorded_file_open(r->store, m->program, build), fd);
-}
-
-/* What recorded the run is found in another way: recorded_by.h. */
-static bool is_own(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash && (!strcmp(slash, "/libdrd_shim.so") || !strcmp(slash, "/drd_loader"));
+    const int packed = recorded_file_unpack(r->store, m->program, build);
+    return copy(packed >= 0 ? packed : recorded_file_open(r->store, m->program, build), fd);
 }
 
 /* A pack has the libraries as well, and is laid out whole (session_pack). */
@@ -67,16 +54,16 @@ static bool is_pack(const struct replay *r, const struct manifest *m)
         return false;
     for (size_t f = 0; f < count && !found; f++)
         for (size_t i = 1; i < m->objects && !found; i++)
-            found = !is_own(list[f].path) && !strcmp(list[f].path, m->object[i].path);
+            found = !recorded_by_is_own(list[f].path) && !strcmp(list[f].path, m->object[i].path);
     pack_files_free(list, count);
     return found;
 }
 
-static bool libraries_are_here(const struct manifest *m)
+static bool libraries_are_here(const struct replay *r, const struct manifest *m)
 {
     struct drd_error ignored;
     for (size_t i = 1; i < m->objects; i++)
-        if (!is_own(m->object[i].path) && !manifest_check_image(NULL, m->object[i].path, &m->object[i].id, &ignored))
+        if (!recorded_by_is_own(m->object[i].path) && !recorded_file_check(r->store, NULL, m->object[i].path, &m->object[i].id, &ignored))
             return false;
     return true;
 }
@@ -89,7 +76,7 @@ static void use_kept(struct replay *r, size_t index, struct manifest *m)
     const struct manifest_object *program = m->objects ? &m->object[0] : NULL;
     const struct build_id *id = program ? &program->id : &none;
     if (recorded_file_is_here(r->store, m->program, id) || r->options.other_build || is_pack(r, m) ||
-        !libraries_are_here(m))
+        !libraries_are_here(r, m))
         return; /* where more is gone, all files are laid out: session_pack */
     stage_file(&r->stage, r->process[index].number, ".exe", path, sizeof path);
     int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0700);
@@ -119,7 +106,7 @@ static int linker_cache_open(struct replay *r)
     struct stat was, is;
     long page = sysconf(_SC_PAGESIZE);
     char key[FILE_CACHE_KEY];
-    int fd = file_cache_noted(r->store, LINKER_CACHE, key) ? recorded_file_open(r->store, LINKER_CACHE, &none) : -1;
+    int fd = file_cache_noted(r->store, LINKER_CACHE, 0, key) ? recorded_file_open(r->store, LINKER_CACHE, &none) : -1;
     if (fd < 0 || (!fstat(fd, &was) && !stat(LINKER_CACHE, &is) && (was.st_size + page - 1) / page != (is.st_size + page - 1) / page))
         return fd;
     close(fd);
@@ -131,7 +118,7 @@ static int linker_cache_open(struct replay *r)
 static int library_open(struct replay *r, const char *path, const struct build_id *id)
 {
     char key[FILE_CACHE_KEY];
-    const bool is_undigested = !id->length && !file_cache_noted(r->store, path, key);
+    const bool is_undigested = !recorded_file_key(r->store, path, id, key);
     if (is_undigested && origin_is_local(r->store))
         return open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     return recorded_file_open(r->store, path, id);
@@ -199,19 +186,6 @@ bool session_pack(struct replay *r, struct drd_error *missing)
     return made > 0;
 }
 
-/* A file without a build-id is known by a digest of its contents, which the run has noted. */
-static bool check_unnamed(struct replay *r, const char *path, const struct build_id *id, struct drd_error *e)
-{
-    if (id->length || path[0] != '/' || is_own(path))
-        return true;
-    if (session_root(r) ? root_has(&r->root, path) : recorded_file_is_here(r->store, path, id))
-        return true;
-    if (missing_is(path))
-        return missing_error_set(e, path, false);
-    return error_set(e, DRD_EXIT_CANNOT, "%s has changed since the recording; restore it, or try drd replay --force",
-                     path);
-}
-
 /* A run whose recorder was killed has no digests. Only the user's own recordings are trusted then. */
 static bool check_undigested(struct replay *r, const char *path, struct drd_error *e)
 {
@@ -227,10 +201,10 @@ static bool data_file_check(struct replay *r, const char *path, bool has_digest,
     for (size_t i = 0; i < r->data_files && !session_root(r); i++)
         if (!strcmp(r->data_file[i], path))
             return true;
-    if (has_digest ? !check_unnamed(r, path, &none, e) : !check_undigested(r, path, e))
+    if (has_digest ? !recorded_file_check(r->store, session_root(r), path, &none, e) : !check_undigested(r, path, e))
         return false;
     for (size_t i = 0; i < r->libraries && !session_root(r); i++)
-        if (!strcmp(r->library[i], path) && !is_own(path))
+        if (!strcmp(r->library[i], path) && !recorded_by_is_own(path))
             *ARRAY_ADD(r->data_file, r->data_files) = r->library[i];
     return true;
 }
@@ -240,7 +214,7 @@ static bool library_check(struct replay *r, const char *path, const struct build
     if (session_root(r) && !root_has(&r->root, path))
         root_bring(&r->root, path, library_open(r, path, id));
     char key[FILE_CACHE_KEY];
-    const bool has_digest = !id->length && file_cache_noted(r->store, path, key);
+    const bool has_digest = !id->length && recorded_file_key(r->store, path, id, key);
     const bool is_data_here = !id->length && !session_root(r) && !access(path, R_OK) && !recorded_file_is_program(path);
     if (has_digest || is_data_here)
         return data_file_check(r, path, has_digest, e);
@@ -271,17 +245,6 @@ bool session_library(struct replay *r, const char *path, const struct build_id *
     return session_pack(r, e) && library_check(r, path, recorded, e);
 }
 
-static bool check_objects(struct replay *r, const struct manifest *m, struct drd_error *e)
-{
-    for (size_t i = 0; i < m->objects; i++) {
-        const struct manifest_object *o = &m->object[i];
-        bool is_staged = m->is_kept && i == 0;
-        if (!is_staged && !check_unnamed(r, o->path[0] ? o->path : m->program, &o->id, e))
-            return false;
-    }
-    return manifest_check_files(m, e);
-}
-
 static bool has_other_cache(struct replay *r, const struct manifest *m)
 {
     int fd = m->root || r->options.other_build || manifest_by_loader(m) ? -1 : linker_cache_open(r);
@@ -300,7 +263,7 @@ static bool check_files(struct replay *r, struct manifest *m, struct drd_error *
         return r->options.other_library ? manifest_check_files(m, e) : manifest_check_libraries(m, e);
     if (has_other_cache(r, m))
         error_set(e, DRD_EXIT_CANNOT, LINKER_CACHE " has changed in size, which moves the libraries");
-    else if (check_objects(r, m, e))
+    else if (recorded_files_check(r->store, m, e))
         return true;
     r->is_kept = recorded_files_are_kept(r->store, m);
     return false;

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "replay/mapped.h"
-#include "store/file_cache.h"
+#include "replay/recorded_file.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -47,12 +47,12 @@ static void mapped_see(void *context, const char *path, uint64_t base, const str
     char key[FILE_CACHE_KEY];
     if (!is_program && !is_library)
         return;
-    if (!id->length && !file_cache_noted(r->store, path, key)) {
+    if (!recorded_file_key(r->store, path, id, key)) {
         r->loaded->is_partial = true;
         return;
     }
 
-    const uint64_t digest = id->length ? map_key(id->byte, id->length) : map_text_key(key);
+    const uint64_t digest = map_text_key(key);
     code_add(r, path, digest, map_key(name, is_program ? strlen(name) : (size_t)(extension - name)));
 
     /* Two builds may have different names. Each is then the first program of its node, or of the command. */

@@ -86,6 +86,13 @@ static bool objects_read(struct manifest *m, const msgpack_object *o)
     return true;
 }
 
+static void stamps_read(struct manifest *m, const msgpack_object *o)
+{
+    for (size_t i = 0; o && o->type == MSGPACK_OBJECT_ARRAY && i < o->via.array.size && i < m->objects; i++)
+        if (o->via.array.ptr[i].type == MSGPACK_OBJECT_POSITIVE_INTEGER)
+            m->object[i].id.stamp = o->via.array.ptr[i].via.u64;
+}
+
 static struct cpuid_table *cpuid_of(const msgpack_object *o)
 {
     if (!o || o->type != MSGPACK_OBJECT_BIN || !o->via.bin.size)
@@ -116,7 +123,10 @@ static bool facts_read(struct manifest *m, const msgpack_object *facts)
         m->auxv = xmemdup(auxv->via.bin.ptr, auxv->via.bin.size);
         m->auxv_length = auxv->via.bin.size;
     }
-    return objects_read(m, mp_get(facts, "objects")) && m->exe && m->argv && m->argv[0] && m->env;
+    if (!objects_read(m, mp_get(facts, "objects")))
+        return false;
+    stamps_read(m, mp_get(facts, "stamps"));
+    return m->exe && m->argv && m->argv[0] && m->env;
 }
 
 bool manifest_parse(struct manifest *m, const uint8_t *record, size_t length, struct drd_error *e)

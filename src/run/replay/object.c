@@ -6,10 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
-#include "store/pack.h"
+#include "replay/recorded_file.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -28,32 +27,11 @@ struct object {
     char file[];                 /* its base name */
 };
 
-static void image_open(struct image *i, const char *path)
+/* Takes the descriptor, which may be -1. */
+static void image_open(struct image *i, int fd)
 {
-    i->fd = open(path, O_RDONLY | O_CLOEXEC);
+    i->fd = fd;
     i->elf = i->fd < 0 ? NULL : elf_begin(i->fd, ELF_C_READ_MMAP, NULL);
-}
-
-/* From the pack; not one that cannot be read, or says it is another build than it is. */
-static bool image_unpack(struct image *i, struct store *s, const char *path, const struct build_id *id)
-{
-    char hex[2 * BUILD_ID_MAX + 1], file[64];
-    struct build_id found;
-    struct drd_error ignored = { 0 };
-    build_id_text(id, hex, sizeof hex);
-    i->elf = NULL;
-    i->fd = s ? memfd_create("drd-object", MFD_CLOEXEC) : -1;
-    if (i->fd < 0)
-        return false;
-    snprintf(file, sizeof file, "/proc/self/fd/%d", i->fd);
-    if (pack_extract_path(s, path, hex, i->fd, &ignored) > 0 && build_id_read(file, &found, &ignored) &&
-        found.length == id->length && !memcmp(found.byte, id->byte, id->length))
-        i->elf = elf_begin(i->fd, ELF_C_READ_MMAP, NULL);
-    if (!i->elf) {
-        close(i->fd);
-        i->fd = -1;
-    }
-    return i->elf != NULL;
 }
 
 static void image_close(struct image *i)
@@ -85,9 +63,9 @@ static void find_names(struct object *o, struct store *s, const struct build_id 
     if (find_table(o, o->program.elf, SHT_SYMTAB))
         return;
     if (build_id_debug_file(id, path, sizeof path))
-        image_open(&o->debug, path);
-    else if (build_id_debug_path(BUILD_ID_DEBUG, id, path, sizeof path))
-        image_unpack(&o->debug, s, path, id);
+        image_open(&o->debug, open(path, O_RDONLY | O_CLOEXEC));
+    else if (s && build_id_debug_path(BUILD_ID_DEBUG, id, path, sizeof path))
+        image_open(&o->debug, recorded_file_unpack(s, path, id));
     if (!find_table(o, o->debug.elf, SHT_SYMTAB))
         find_table(o, o->program.elf, SHT_DYNSYM);
 }
@@ -106,23 +84,20 @@ static struct object *object_create(const char *path)
 struct object *object_open_file(const char *path, const struct build_id *id)
 {
     struct object *o = object_create(path);
-    image_open(&o->program, path);
+    image_open(&o->program, open(path, O_RDONLY | O_CLOEXEC));
     find_names(o, NULL, id);
     return o;
 }
 
 struct object *object_open(struct store *s, const char *path, const struct build_id *recorded)
 {
-    struct drd_error ignored = { 0 };
-    if (!recorded->length || !strchr(path, '/'))
+    char key[FILE_CACHE_KEY];
+    const bool is_sure = strchr(path, '/') && (recorded->stamp || recorded_file_key(s, path, recorded, key));
+    const int fd = is_sure ? recorded_file_find(s, path, recorded) : -1;
+    if (fd < 0)
         return NULL;
     struct object *o = object_create(path);
-    if (manifest_check_image(NULL, path, recorded, &ignored))
-        image_open(&o->program, path);
-    else if (!image_unpack(&o->program, s, path, recorded)) {
-        free(o);
-        return NULL;
-    }
+    image_open(&o->program, fd);
     find_names(o, s, recorded);
     return o;
 }

@@ -11,8 +11,7 @@
 
 struct object;
 
-/* The file here, or the one that is packed in the run. NULL if neither is the one with this build-id: its names would be those
- * of other functions. */
+/* NULL if the recorded build is nowhere: the names of another build would be those of other functions. */
 struct object *object_open(struct store *s, const char *path, const struct build_id *recorded);
 /* A file that is known to be the recorded one, also without a build-id. */
 struct object *object_open_file(const char *path, const struct build_id *id);

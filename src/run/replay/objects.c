@@ -5,6 +5,7 @@
 
 #include "replay/mapped.h"
 #include "replay/plan.h"
+#include "replay/recorded_file.h"
 #include "replay/stack.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -26,7 +27,10 @@ static void object_add(void *context, const char *path, uint64_t base, const str
     struct stack *s = context;
     struct drd_error ignored = { 0 };
     const char *other = stand_in(&s->started, path, base);
-    if (path[0] != '/' || s->objects >= OBJECTS_MOST || (!other && !manifest_check_image(s->root, path, id, &ignored)))
+    if (path[0] != '/' || s->objects >= OBJECTS_MOST)
+        return;
+    const bool is_known = other || (s->live && !id->length); /* The process itself has named that file. */
+    if (!is_known && !recorded_file_check(s->store, s->root, path, id, &ignored))
         return;
     char *file = other ? xstrdup(other) : xasprintf("%s%s", s->root ? s->root : "", path);
     *ARRAY_ADD(s->object, s->objects) = (struct stack_object){ .path = xstrdup(path), .file = file, .base = base, .id = *id };

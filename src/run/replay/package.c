@@ -65,10 +65,11 @@ static void debug_package(const char *package, char *out, size_t size)
 
 static void note_add(struct stack *s, const struct stack_object *o, bool first)
 {
-    char package[128] = "", debug[128], id[2 * BUILD_ID_MAX + 1];
+    char package[128] = "", debug[128], id[2 * BUILD_ID_MAX + 1] = "";
     size_t used = strlen(s->note);
     const char *name = strrchr(o->path, '/') + 1;
-    build_id_text(&o->id, id, sizeof id);
+    if (o->id.length)
+        build_id_text(&o->id, id, sizeof id);
     if (s->root) /* of this machine's packages it is none */
         snprintf(debug, sizeof debug, "pack the run again where they are installed");
     else if (package_of(o->path, package, sizeof package))
@@ -76,8 +77,8 @@ static void note_add(struct stack *s, const struct stack_object *o, bool first)
     else
         snprintf(debug, sizeof debug, "no package has it; build it with -g");
     if (first)
-        snprintf(s->note, sizeof s->note, "no debug symbols for %.40s: %s%.100s; build-id %.40s", name,
-                 *package ? "install " : "", debug, id);
+        snprintf(s->note, sizeof s->note, "no debug symbols for %.40s: %s%.100s%s%.40s", name,
+                 *package ? "install " : "", debug, *id ? "; build-id " : "", id);
     else
         snprintf(s->note + used, sizeof s->note - used, "; %.30s: %.50s", name, debug);
 }

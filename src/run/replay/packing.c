@@ -52,7 +52,7 @@ static void wanted_add(void *context, const char *path, uint64_t base, const str
         return; /* the vdso; and what ld.so was told by a relative path is found by no replay */
     for (size_t i = 0; i < p->files; i++)
         if (!strcmp(p->file[i].path, path)) {
-            if (!p->file[i].id.length) /* the first piece of it that was seen may have been another than its head */
+            if (!p->file[i].id.length && !p->file[i].id.stamp) /* the first piece of it that was seen may have been another than its head */
                 p->file[i].id = *id;
             return;
         }
@@ -111,18 +111,15 @@ static bool put(struct packing *p, const char *path, int fd, const char *id, str
     return ok;
 }
 
-/* From the run itself, if it is a pack, or was one; or what recorded it; or what was kept beside all runs. */
-static int open_packed(struct packing *p, const char *path, const char *id)
+/* A run carries the loader that recorded it. */
+static int open_carried(struct packing *p, const char *path, const char *id)
 {
     struct drd_error ignored = { 0 };
     int fd = memfd_create("drd-object", MFD_CLOEXEC);
-    if (fd < 0)
-        return fd;
-    bool found = pack_extract_path(p->run, path, id, fd, &ignored) > 0 || carried_extract(p->run, strrchr(path, '/') + 1, id, fd, &ignored) > 0;
-    if (found && !fchmod(fd, 0755))
+    if (fd < 0 || (carried_extract(p->run, strrchr(path, '/') + 1, id, fd, &ignored) > 0 && !fchmod(fd, 0755)))
         return fd;
     close(fd);
-    return file_cache_open(id);
+    return -1;
 }
 
 static void id_text(const struct build_id *id, char out[2 * BUILD_ID_MAX + 1])
@@ -150,17 +147,21 @@ static bool is_replaced_shim(const char *path)
     return !strcmp(text_base_name(path), "libdrd_shim.so");
 }
 
-/* A simulated run has no digests of its data files, such as the JDK's modules. Only a local run may name such a file. */
+/* A simulated run has no digests of its data files, such as the JDK's modules. Only a local run may name such a file.
+ * A killed recorder leaves no digests at all. */
 static int open_unnoted(struct packing *p, const struct wanted *w)
 {
     char key[FILE_CACHE_KEY];
     struct stat status;
-    if (w->id.length || !origin_is_local(p->run) || file_cache_noted(p->run, w->path, key))
+    if (recorded_file_key(p->run, w->path, &w->id, key))
+        return -1;
+    if (w->id.stamp ? !recorded_file_is_here(p->run, w->path, &w->id) : !origin_is_local(p->run))
         return -1;
 
     const int fd = open(w->path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-    const bool is_unchanged = fd >= 0 && !fstat(fd, &status) && !modified_after(&status, store_fact_time(p->run, "started"));
-    if (is_unchanged && file_cache_key(fd, "", key) && file_cache_note(p->pack, w->path, key, &(struct drd_error){0}))
+    const bool is_unchanged = fd >= 0 && !fstat(fd, &status) &&
+                              (w->id.stamp || !modified_after(&status, store_fact_time(p->run, "started")));
+    if (is_unchanged && file_cache_key(fd, "", key) && file_cache_note(p->pack, w->path, w->id.stamp, key, &(struct drd_error){0}))
         return fd;
     if (fd >= 0)
         close(fd);
@@ -172,12 +173,11 @@ static bool put_file(struct packing *p, const struct wanted *w, struct drd_error
     char id[2 * BUILD_ID_MAX + 1];
     struct drd_error why = { 0 };
     id_text(&w->id, id);
-    bool here = manifest_check_image(NULL, w->path, &w->id, &(struct drd_error){0});
-    int fd = here ? recorded_file_open(p->run, w->path, &w->id) : -1;
+    int fd = open_unnoted(p, w);
     if (fd < 0)
-        fd = open_packed(p, w->path, id);
+        fd = recorded_file_find(p->run, w->path, &w->id);
     if (fd < 0)
-        fd = open_unnoted(p, w);
+        fd = open_carried(p, w->path, id);
     if (fd < 0 && is_replaced_shim(w->path))
         return true;
     if (fd >= 0)
@@ -208,11 +208,10 @@ static bool put_loader_files(struct packing *p, struct drd_error *e)
 
 static int open_debug(struct packing *p, const struct build_id *id, char path[PATH_MAX])
 {
-    char here[PATH_MAX], hex[2 * BUILD_ID_MAX + 1];
-    id_text(id, hex);
+    char here[PATH_MAX];
     if (!build_id_debug_path(BUILD_ID_DEBUG, id, path, PATH_MAX))
         return -1;
-    return build_id_debug_file(id, here, sizeof here) ? open(here, O_RDONLY | O_CLOEXEC) : open_packed(p, path, hex);
+    return build_id_debug_file(id, here, sizeof here) ? open(here, O_RDONLY | O_CLOEXEC) : recorded_file_unpack(p->run, path, id);
 }
 
 static bool put_debug(struct packing *p, const struct build_id *id, const char *path, int fd, struct drd_error *e)

@@ -15,15 +15,15 @@
 #include "util/installed.h"
 #include "util/text.h"
 
-static bool is_own(const struct manifest_object *o)
+bool recorded_by_is_own(const char *path)
 {
-    return !strcmp(text_base_name(o->path), "drd_loader") || !strcmp(text_base_name(o->path), "libdrd_shim.so");
+    return !strcmp(text_base_name(path), "drd_loader") || !strcmp(text_base_name(path), "libdrd_shim.so");
 }
 
 void recorded_by_anything(struct manifest *m)
 {
     for (size_t i = 0; i < m->objects; i++)
-        if (is_own(&m->object[i]))
+        if (recorded_by_is_own(m->object[i].path))
             m->object[i].id.length = 0;
 }
 

@@ -5,6 +5,9 @@
 #include "replay/manifest.h"
 #include "replay/stage.h"
 
+/* Whether the path names DRD's loader or shim. A replay finds these here, and not among the run's files. */
+bool recorded_by_is_own(const char *path);
+
 /* Sets m->shim and m->loader; what the run carries is laid out in the stage. */
 bool recorded_by_find(struct manifest *m, struct store *s, const struct stage *stage, struct drd_error *e);
 

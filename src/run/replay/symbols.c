@@ -84,7 +84,7 @@ void symbols_destroy(struct symbols *y)
 static struct file *file_get(struct symbols *y, const char *path, const struct build_id *id)
 {
     for (struct file *f = y->file; f; f = f->next)
-        if (!strcmp(f->path, path) && f->id.length == id->length && !memcmp(f->id.byte, id->byte, id->length))
+        if (!strcmp(f->path, path) && build_id_key(&f->id) == build_id_key(id))
             return f;
     struct file *f = xcalloc(1, sizeof *f + strlen(path) + 1);
     strcpy(f->path, path);
@@ -101,8 +101,13 @@ struct space_filling {
 static void space_map(void *context, const char *path, uint64_t base, const struct build_id *id)
 {
     struct space_filling *f = context;
-    if (id->length)
-        *ARRAY_ADD(f->space->mapping, f->space->mappings) = (struct mapping){ base, file_get(f->symbols, path, id) };
+    *ARRAY_ADD(f->space->mapping, f->space->mappings) = (struct mapping){ base, file_get(f->symbols, path, id) };
+}
+
+static void head_map(void *context, const char *path, uint64_t base, const struct build_id *id)
+{
+    if (base)
+        space_map(context, path, base, id);
 }
 
 /* The process whose memory a forked one began with, 0 if it began with none. Upwards only, so that a damaged run ends too. */
@@ -129,7 +134,7 @@ static uint32_t map_process(struct symbols *y, struct space *space, uint32_t pro
         if (!images)
             mapped_at_start(&event, space_map, &filling);
         while (images && stream_next(st, &event, &ignored) > 0)
-            mapped_later(&event, space_map, &filling);
+            mapped_later(&event, head_map, &filling);
     }
     stream_close(st);
     return parent;

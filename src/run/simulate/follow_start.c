@@ -1,5 +1,6 @@
 /* The processes that live at the moment that following ends are re-driven up to it, each from its stream so far, which stands in
  * the spool of the new run as if it had been recorded there. */
+#include "replay/recorded_file.h"
 #include "simulate/disk.h"
 #include "simulate/follow_internal.h"
 
@@ -275,8 +276,8 @@ static bool group_start(struct birth *b, size_t g)
     stage_file(&b->stage, l->row->number, "", stream, sizeof stream);
     stage_file(&b->stage, l->row->number, ".err", errors, sizeof errors);
     struct launch launch = {.manifest = &m, .stream = stream, .errors = errors, .stage = b->stage.path, .spool = f->m->directory};
-    bool ok = recorded_by_find(&m, f->store, &b->stage, &f->error) && manifest_check_machine(&m, &f->error) && manifest_check_files(&m, &f->error) &&
-              launch_program(&launch, &b->leader[g], &f->error);
+    bool ok = recorded_by_find(&m, f->store, &b->stage, &f->error) && manifest_check_machine(&m, &f->error) &&
+              recorded_files_check(f->store, &m, &f->error) && launch_program(&launch, &b->leader[g], &f->error);
     manifest_fini(&m);
     return ok || error_wrap(&f->error, "%s", l->row->node);
 }

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -27,22 +26,6 @@ struct reading {
     struct store *store;
 };
 
-/* A run has the programs that were deleted before it ended, and a pack has all. */
-static int file_open(struct store *s, const char *path, const struct build_id *id)
-{
-    char hex[2 * BUILD_ID_MAX + 1] = "";
-    struct drd_error ignored;
-    int fd = recorded_file_open(s, path, id);
-    if (fd >= 0 || (fd = memfd_create("drd-program", MFD_CLOEXEC)) < 0)
-        return fd;
-    if (id->length)
-        build_id_text(id, hex, sizeof hex);
-    if (pack_extract_path(s, path, hex, fd, &ignored) > 0)
-        return fd;
-    close(fd);
-    return -1;
-}
-
 static void file_add(void *context, const char *path, uint64_t base, const struct build_id *id)
 {
     struct reading *r = context;
@@ -52,7 +35,7 @@ static void file_add(void *context, const char *path, uint64_t base, const struc
         if (!strcmp(p->file[i].path, path))
             return;
     if (*path == '/')
-        *ARRAY_ADD(p->file, p->count) = (struct program_file){xstrdup(path), file_open(r->store, path, id),
+        *ARRAY_ADD(p->file, p->count) = (struct program_file){xstrdup(path), recorded_file_find(r->store, path, id),
                                                               recorded_file_is_here(r->store, path, id)};
 }
 

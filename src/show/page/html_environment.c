@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 
 #include "page/html.h"
+#include "store/started_file.h"
 #include "trace/msgpack.h"
 #include "util/text.h"
 #include "util/version.h"
@@ -49,24 +50,15 @@ void report_shown(const struct report *r, size_t run, FILE *out)
 
 /* --- programs --- */
 
-/* The build-id of the program: the first object that the loader had mapped. */
-static void build_id(struct store *store, uint32_t process, char *out, size_t size)
+/* The build-id of the program, or else its digest. */
+static void build_id(struct store *store, uint32_t process, char out[FILE_CACHE_KEY])
 {
     struct trace_event event;
+    struct started_file program;
     struct stream *st = stream_open(store, process, NULL);
-    struct unpack objects, object, id;
     *out = '\0';
-    if (st && stream_next(st, &event, NULL) > 0 && event.code == TRACE_START && event.fields &&
-        trace_map_find(event.field_bytes[0], "objects", &objects)) {
-        const uint8_t *p = unpack_next(objects.data, objects.data + objects.length, &object); /* the array's header */
-        const uint8_t *end = objects.data + objects.length;
-        for (int i = 0; p && i < 4; i++) { /* the first object's header, path, base, build-id */
-            p = unpack_next(p, end, &object);
-            id = object;
-        }
-        for (size_t i = 0; p && id.type == UNPACK_BIN && i < id.length && 2 * i + 3 < size; i++)
-            snprintf(out + 2 * i, 3, "%02x", id.data[i]);
-    }
+    if (st && stream_next(st, &event, NULL) > 0 && event.code == TRACE_START && started_file_read(&event, 0, &program))
+        started_file_key(store, &program, out);
     stream_close(st);
 }
 
@@ -85,8 +77,8 @@ static void put_end(const struct store_process *p, FILE *out)
 
 static void put_process(const struct report_run *r, const struct store_process *p, FILE *out)
 {
-    char id[64], events[TEXT_MAX];
-    build_id(r->store, p->number, id, sizeof id);
+    char id[FILE_CACHE_KEY], events[TEXT_MAX];
+    build_id(r->store, p->number, id);
     fputs("<tr><th scope=\"row\">", out);
     html_put(out, p->node ? p->node : "?");
     fprintf(out, "</th><td>%" PRIu32 "</td><td>", p->incarnation);
