@@ -38,12 +38,23 @@ int main(int argc, char **argv)
 }
 END
 
+cat >host.c <<'END'
+#include <dlfcn.h>
+#include <stdio.h>
+int main(void)
+{
+    int (*value)(void) = (int (*)(void))dlsym(dlopen("./libvalue.so", RTLD_NOW), "value");
+    return printf("module %d\n", value()) < 0;
+}
+END
+cc -o host host.c
+
 first_builds() { build value 1 && build node 1; }
 forget() { rm -rf "$XDG_CACHE_HOME/drd/files"; }
 event() { "$drd" log --kind getppid "$1" | awk -v node="${2-}" '$1 ~ "^" node { print $1; exit }'; }
 is_refused() {
     expect 125 "$drd" "$@"
-    grep -Eq 'is a different build|has changed since the recording' err || wrong "$style: $*: another refusal"
+    grep -Eq 'is a different build|has changed since the recording' out err || wrong "$style: $*: another refusal"
 }
 
 # is_first_build RUN: the commands see what `first_builds` made.
@@ -123,6 +134,22 @@ resumed() {
     is_first_build resumed.drd
 }
 
+# Two hosts load different builds of a module from one path.
+merged() {
+    for number in 1 2; do
+        build value $number
+        expect 0 env DRD_NODE=n$number "$drd" record -o $number.drd -- "$scratch/host"
+    done
+    expect 0 "$drd" merge --force -o merged.drd 1.drd 2.drd
+    build value 3
+    for number in 1 2; do
+        expect 0 "$drd" replay --echo --node n$number merged.drd
+        has "^module $number\$"
+    done
+    forget
+    is_refused replay merged.drd
+}
+
 is_whole() { "$drd" gc && "$drd" fsck killed.drd; }
 recorder_killed() {
     first_builds
@@ -141,7 +168,7 @@ recorder_killed() {
 }
 
 for style in sha1 none; do
-    for scene in rebuilt_later rebuilt_meanwhile resumed recorder_killed; do
+    for scene in rebuilt_later rebuilt_meanwhile resumed merged recorder_killed; do
         mkdir "$scratch/$style-$scene"
         cd "$scratch/$style-$scene"
         forget

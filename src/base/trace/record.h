@@ -50,7 +50,7 @@ enum trace_code {
     TRACE_START = -14,       /* map of facts, first record of every stream; keys below */
     TRACE_END = -15,         /* status: exit_group was called */
     TRACE_CLOCK = -16,       /* clock id, seconds, nanoseconds: any clock but CLOCK_MONOTONIC */
-    TRACE_IMAGE = -17,       /* path: str, base, size, build-id: bin: a program or library mapped after the start */
+    TRACE_IMAGE = -17,       /* path: str, base, size, build-id: bin, perhaps a stamp: a program or library mapped after the start */
     TRACE_FORK = -18,        /* child process number (0: not recorded), pid: fork returned in the parent. Where clone(2) was to write a
                                 word for the parent, that word */
     TRACE_EXEC = -19,        /* path: str, argv: array of str: about to become another program (last record if it works) */
@@ -108,6 +108,9 @@ enum trace_object_flag {
     TRACE_OBJECT_ANONYMOUS = 2, /* memory without a file */
 };
 #define TRACE_OBJECT_ELEMENTS 3
+
+/* In a recording, the head of a file without a build-id has one more field: its handed_stamp (trace/handed.h). */
+#define TRACE_IMAGE_FIELDS 4
 
 /* Where a descriptor leads: "outputs" in TRACE_START has two bits for each of the first. */
 enum trace_output {

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "shim/door.h"
+#include "trace/handed.h"
 
 static int mapping_fd;         /* the kernel's: the program's descriptor may be a simulated one */
 static bool mapping_is_image; /* of the mmap under way; the baton is held */
@@ -79,7 +80,7 @@ bool elf_is_go(const uint8_t *base, size_t size)
     return elf_note(base, size, "Go\0", 4, &id) > 0;
 }
 
-void memory_image_note(const char *path, const void *base, size_t size)
+static void memory_image_note(const char *path, const struct stat *file, const void *base, size_t size)
 {
     const uint8_t *id = NULL;
     size_t length = base ? elf_build_id(base, size, &id) : 0;
@@ -87,13 +88,16 @@ void memory_image_note(const char *path, const void *base, size_t size)
         loader_has_go = true;
     if (base && stream.is_linking)
         linking_image(base, path);
-    if (base && !simulated && !stream.is_linking) /* else start_complete does */
+    const bool is_late_library = base && !simulated && !stream.is_linking; /* start_complete sees to the others */
+    const bool has_stamp = is_late_library && !length;
+    if (is_late_library)
         library_hand_over(path, id, length);
-    uint8_t *p = stream_event(TRACE_IMAGE, 4, strlen(path) + length);
+    uint8_t *p = stream_event(TRACE_IMAGE, TRACE_IMAGE_FIELDS + has_stamp, strlen(path) + length);
     if (!p)
         return;
     p = pack_int(pack_int(put_text(p, path), (int64_t)(uintptr_t)base), (int64_t)size);
-    stream_publish(put_bytes(p, id, length));
+    p = put_bytes(p, id, length);
+    stream_publish(has_stamp ? pack_int(p, (int64_t)handed_stamp(file)) : p);
 }
 
 /* The file that was mapped last: a library is mapped in four pieces or five. */
@@ -132,7 +136,7 @@ static void image_note(const struct call *call, long result, int fd)
     if (n)
         last.path[n > 0 ? n : 0] = 0;
     bool head = (simulated || last.is_elf) && call->arg[5] == 0 && call->arg[2] & PROT_READ;
-    memory_image_note(last.path, head ? (void *)result : NULL, (size_t)call->arg[1]);
+    memory_image_note(last.path, &last.is, head ? (void *)result : NULL, (size_t)call->arg[1]);
     cpuid_library_mapped(last.path, call, result);
 }
 
@@ -501,12 +505,15 @@ static const char *image_announced(const struct call *call)
     size_t length;
     if (call->nr != SYS_mmap || trace_peek() != TRACE_IMAGE)
         return NULL;
+    const bool has_stamp = (stream.at[0] & 15) > 1 + TRACE_IMAGE_FIELDS;
     uint8_t *p = trace_take(TRACE_IMAGE);
     const uint8_t *path = trace_blob(&p, &length);
     text_copy(image, length + 1 < sizeof image ? length + 1 : sizeof image, (const char *)path);
     trace_int(&p);
     trace_int(&p);
     trace_blob(&p, &length);
+    if (has_stamp)
+        trace_int(&p);
     trace_done(p);
     return image;
 }

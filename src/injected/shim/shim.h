@@ -621,7 +621,6 @@ static inline size_t memory_pages(size_t length) /* what is mapped, are whole pa
 }
 void memory_mapped_apply(uint8_t *fields);
 long memory_place(const struct call *call);                    /* for real; the places are chosen here or by the kernel */
-void memory_image_note(const char *path, const void *base, size_t size);
 size_t elf_build_id(const uint8_t *base, size_t size, const uint8_t **id);
 bool elf_is_go(const uint8_t *base, size_t size);
 

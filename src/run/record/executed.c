@@ -101,7 +101,7 @@ void executed_start(struct executed_list *l, const struct trace_event *start, ui
 static bool is_path_held(const struct executed_list *l, const char *path)
 {
     for (size_t i = 0; i < l->count; i++)
-        if (!l->item[i].is_stamped && !strcmp(l->item[i].path, path))
+        if (!strcmp(l->item[i].path, path))
             return true;
     return false;
 }
@@ -118,8 +118,10 @@ void executed_image(struct executed_list *l, const struct trace_event *image, ui
     memcpy(file.path, name->data, name->length);
     for (size_t i = 0; i < id->length; i++)
         snprintf(file.build_id + 2 * i, 3, "%02x", id->data[i]);
-    /* Only the first piece of a library has its build-id. A data file has none. */
-    if (id->length || !is_path_held(l, file.path))
+    if (image->fields > TRACE_IMAGE_FIELDS)
+        file.stamp = (uint64_t)image->field[TRACE_IMAGE_FIELDS];
+    /* Only the first piece of a library has its build-id or its stamp. A data file has neither. */
+    if (id->length || file.stamp || !is_path_held(l, file.path))
         hold_path(l, &file, began, is_simulated);
 }
 

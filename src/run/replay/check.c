@@ -63,7 +63,8 @@ static bool libraries_are_here(const struct replay *r, const struct manifest *m)
 {
     struct drd_error ignored;
     for (size_t i = 1; i < m->objects; i++)
-        if (!recorded_by_is_own(m->object[i].path) && !recorded_file_check(r->store, NULL, m->object[i].path, &m->object[i].id, &ignored))
+        if (!recorded_by_is_own(m->object[i].path) &&
+            !recorded_file_check(r->store, NULL, m->object[i].path, &m->object[i].id, &ignored))
             return false;
     return true;
 }
@@ -118,7 +119,7 @@ static int linker_cache_open(struct replay *r)
 static int library_open(struct replay *r, const char *path, const struct build_id *id)
 {
     char key[FILE_CACHE_KEY];
-    const bool is_undigested = !recorded_file_key(r->store, path, id, key);
+    const bool is_undigested = !id->stamp && !recorded_file_key(r->store, path, id, key);
     if (is_undigested && origin_is_local(r->store))
         return open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     return recorded_file_open(r->store, path, id);
@@ -213,12 +214,13 @@ static bool library_check(struct replay *r, const char *path, const struct build
 {
     if (session_root(r) && !root_has(&r->root, path))
         root_bring(&r->root, path, library_open(r, path, id));
+    if (id->length || id->stamp)
+        return recorded_file_check(r->store, session_root(r), path, id, e);
+
     char key[FILE_CACHE_KEY];
-    const bool has_digest = !id->length && recorded_file_key(r->store, path, id, key);
-    const bool is_data_here = !id->length && !session_root(r) && !access(path, R_OK) && !recorded_file_is_program(path);
-    if (has_digest || is_data_here)
-        return data_file_check(r, path, has_digest, e);
-    return manifest_check_image(session_root(r), path, id, e);
+    const bool has_digest = recorded_file_key(r->store, path, id, key);
+    const bool is_data_here = !session_root(r) && !access(path, R_OK) && !recorded_file_is_program(path);
+    return !(has_digest || is_data_here) || data_file_check(r, path, has_digest, e);
 }
 
 static void library_note(struct replay *r, const char *path, const struct build_id *id)

@@ -27,6 +27,8 @@ void mapped_later(const struct trace_event *event, mapped_fn fn, void *context)
         return;
     memcpy(path, name.data, name.length);
     path[name.length] = '\0';
+    if (event->fields > TRACE_IMAGE_FIELDS)
+        recorded.stamp = (uint64_t)event->field[TRACE_IMAGE_FIELDS];
     if (id.length)
         memcpy(recorded.byte, id.data, id.length);
     fn(context, path, (uint64_t)event->field[1], &recorded);

@@ -39,16 +39,20 @@ static bool see_image(struct scan *scan, const uint8_t *p, const uint8_t *end)
     char path[4096];
     struct unpack text, number, id;
     struct drd_error failure = { 0 };
+    const bool has_stamp = is_record(p, end, TRACE_IMAGE_FIELDS + 1, TRACE_IMAGE);
     p = unpack_next(p + 2, end, &text);
     p = p ? unpack_next(p, end, &number) : NULL;
     p = p ? unpack_next(p, end, &number) : NULL;
-    if (!p || !unpack_next(p, end, &id) || text.type != UNPACK_STR || text.length >= sizeof path || id.type != UNPACK_BIN ||
+    p = p ? unpack_next(p, end, &id) : NULL;
+    if (!p || text.type != UNPACK_STR || text.length >= sizeof path || id.type != UNPACK_BIN ||
         id.length > BUILD_ID_MAX)
         return true;
     memcpy(path, text.data, text.length);
     path[text.length] = 0;
     struct build_id recorded = { .length = id.length };
     memcpy(recorded.byte, id.data, id.length);
+    if (has_stamp && unpack_next(p, end, &number) && number.type == UNPACK_INT)
+        recorded.stamp = (uint64_t)number.value;
     struct replay *r = scan->replay;
     if (session_library(r, path, &recorded, &failure))
         return true;
@@ -73,7 +77,9 @@ static bool walk(struct scan *scan, const uint8_t *p, const uint8_t *end)
         kept = drop_behind(kept, p);
         if (is_record(p, end, 2, TRACE_FORK))
             see_fork(scan, p, end, sequence);
-        if (is_record(p, end, 4, TRACE_IMAGE) && !see_image(scan, p, end))
+        const bool is_image = is_record(p, end, TRACE_IMAGE_FIELDS, TRACE_IMAGE) ||
+                              is_record(p, end, TRACE_IMAGE_FIELDS + 1, TRACE_IMAGE);
+        if (is_image && !see_image(scan, p, end))
             return false;
         p = unpack_skip(p, end);
     }

@@ -42,7 +42,7 @@ static void file_add(void *context, const char *path, uint64_t base, const struc
 /* A library that dlopen(3) loads has an address. Its further pieces and mapped data files have none. */
 static void module_add(void *context, const char *path, uint64_t base, const struct build_id *id)
 {
-    if (base && (id->length || recorded_file_is_program(path) || access(path, F_OK)))
+    if (base && (id->length || id->stamp || recorded_file_is_program(path) || access(path, F_OK)))
         file_add(context, path, base, id);
 }
 

@@ -94,7 +94,7 @@ static const char *field_name(const struct trace_event *e, unsigned field, char 
         [-TRACE_TIMER] = { "what", "ns from now", "ns repeated", "callback" },
         [-TRACE_UNHANDLED] = { "number", "arg0", "arg1", "arg2", "arg3", "arg4", "arg5", "result" },
         [-TRACE_TSC] = { "value", "aux" }, [-TRACE_START] = { "facts" }, [-TRACE_END] = { "status" },
-        [-TRACE_CLOCK] = { "clock", "seconds", "ns" }, [-TRACE_IMAGE] = { "path", "base", "size", "build-id" },
+        [-TRACE_CLOCK] = { "clock", "seconds", "ns" }, [-TRACE_IMAGE] = { "path", "base", "size", "build-id", "stamp" },
         [-TRACE_FORK] = { "process", "pid" }, [-TRACE_EXEC] = { "path", "arguments" }, [-TRACE_EXEC_FAILED] = { "result" },
         [-TRACE_VFORK_END] = { "pid" }, [-TRACE_INCOMPLETE] = { "reason" }, [-TRACE_MAPPED] = { "address", "data" },
         [-TRACE_INTERRUPTED] = { "ns computed", "waits", "pc", "registers", "steps", "arrivals", "flags", "point" },

@@ -13,12 +13,13 @@
 #include "lib/maker.h"
 #include "replay/manifest.h"
 #include "replay/object.h"
+#include "trace/handed.h"
 #include "trace/msgpack.h"
 
 #define I(n) ((int64_t)(n))
 
 static char scratch[PATH_MAX], self[PATH_MAX];
-static struct maker stream[4];
+static struct maker stream[6];
 static struct store *store;
 
 static void __attribute__((noinline)) on_tick(void)
@@ -74,7 +75,8 @@ static uint8_t *put_list(uint8_t *p, const char *key, const char *word)
 /* The first record of a program that consists of this test, of the build `id`. */
 static void start_program(struct maker *m, const struct build_id *id)
 {
-    uint8_t *p = pack_map_header(pack_int(pack_array_header(m->bytes, 2), TRACE_START), 5);
+    uint8_t *p = pack_map_header(pack_int(pack_array_header(m->bytes, 2), TRACE_START), 6);
+    p = pack_int(pack_array_header(put_text(p, "stamps"), 1), (int64_t)id->stamp);
     p = put_text(put_text(p, "how"), "exec");
     p = put_text(put_text(p, "exe"), self);
     p = put_list(put_list(p, "argv", "test"), "env", "A=1");
@@ -100,11 +102,12 @@ static void put_timer(struct maker *m, uintptr_t callback)
     maker_record(m, "isiis", I(TRACE_TIMER), "uv_timer", I(1000000), I(0), text);
 }
 
-/* 1: the program; 2: forked, with libc mapped later; 3: another build of the program; 4: says it was forked from itself. */
+/* 1: the program; 2: forked, with libc mapped later; 3: another build of the program; 4: says it was forked from itself;
+ * 5: the program without its build-id; 6: another such build. */
 static int make_run(void **state)
 {
     (void)state;
-    struct store_process process[4] = { 0 };
+    struct store_process process[6] = { 0 };
     struct drd_error e = { 0 };
     struct library libc = library_at((uintptr_t)&bsearch);
     assert_true(readlink("/proc/self/exe", self, sizeof self - 1) > 0);
@@ -118,9 +121,13 @@ static int make_run(void **state)
     start_program(&stream[2], &id);
     put_timer(&stream[2], (uintptr_t)on_tick);
     start_forked(&stream[3], 4);
-    for (int i = 0; i < 4; i++)
+    struct stat file;
+    assert_int_equal(stat(self, &file), 0);
+    start_program(&stream[4], &(struct build_id){ .stamp = handed_stamp(&file) });
+    start_program(&stream[5], &(struct build_id){ .stamp = handed_stamp(&file) ^ 1 });
+    for (int i = 0; i < 6; i++)
         process[i] = (struct store_process){ .node = (char *)"n", .exe = self, .incarnation = (uint32_t)i + 1, .start = 1, .end = 2 };
-    maker_run("a.drd", process, stream, 4);
+    maker_run("a.drd", process, stream, 6);
     store = store_open("a.drd", STORE_READ, &e);
     assert_non_null(store);
     return 0;
@@ -141,6 +148,7 @@ static void functions_have_names(void **state)
     assert_string_equal(symbols_at(y, 1, (uintptr_t)on_tick), "on_tick");
     assert_string_equal(symbols_at(y, 1, (uintptr_t)on_tick + 2), "on_tick+0x2");
     assert_ptr_equal(symbols_at(y, 1, (uintptr_t)on_tick), symbols_at(y, 1, (uintptr_t)on_tick)); /* found once */
+    assert_string_equal(symbols_at(y, 5, (uintptr_t)on_tick), "on_tick");
     assert_string_equal(symbols_at(y, 2, (uintptr_t)on_tick), "on_tick");                         /* its parent's memory */
     assert_string_equal(symbols_at(y, 2, (uintptr_t)&bsearch), "bsearch");                      /* exported names only */
     symbols_destroy(y);
@@ -166,6 +174,7 @@ static void what_is_not_sure_has_none(void **state)
     assert_null(symbols_at(y, 1, (uintptr_t)&bsearch)); /* mapped in the child only */
     assert_null(symbols_at(y, 3, (uintptr_t)on_tick));   /* another build */
     assert_null(symbols_at(y, 4, (uintptr_t)on_tick));
+    assert_null(symbols_at(y, 6, (uintptr_t)on_tick));
     assert_null(symbols_at(y, 99, (uintptr_t)on_tick));
     symbols_destroy(y);
 }
