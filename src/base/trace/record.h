@@ -50,7 +50,7 @@ enum trace_code {
     TRACE_START = -14,       /* map of facts, first record of every stream; keys below */
     TRACE_END = -15,         /* status: exit_group was called */
     TRACE_CLOCK = -16,       /* clock id, seconds, nanoseconds: any clock but CLOCK_MONOTONIC */
-    TRACE_IMAGE = -17,       /* path: str, base, size, build-id: bin: a program or library mapped after the start */
+    TRACE_IMAGE = -17,       /* path: str, base, size, build-id: bin, perhaps a stamp: a program or library mapped after the start */
     TRACE_FORK = -18,        /* child process number (0: not recorded), pid: fork returned in the parent. Where clone(2) was to write a
                                 word for the parent, that word */
     TRACE_EXEC = -19,        /* path: str, argv: array of str: about to become another program (last record if it works) */
@@ -109,6 +109,9 @@ enum trace_object_flag {
 };
 #define TRACE_OBJECT_ELEMENTS 3
 
+/* In a recording, the head of a file without a build-id has one more field: its handed_stamp (trace/handed.h). */
+#define TRACE_IMAGE_FIELDS 4
+
 /* Where a descriptor leads: "outputs" in TRACE_START has two bits for each of the first. */
 enum trace_output {
     OUTPUT_NONE = 0,     /* it is closed, or leads to another process: a pipe, a socket */
@@ -139,5 +142,6 @@ enum trace_output {
  *   "random" bin 16             the bytes of AT_RANDOM
  *   "auxv" bin                  the auxiliary vector
  *   "cpuid" bin                 the program's answers to cpuid, as struct cpuid_leaf (trace/cpuid.h). Not in older runs
+ *   "stamps" array of int       for each object without a build-id, its handed_stamp (trace/handed.h); else 0. Not in simulations
  *   "objects" array of [path str, base int, build_id bin]   what the loader had mapped, in its order */
 #endif

@@ -561,7 +561,8 @@ void reach_leave(long before);
 bool installed_is_data(int fd, const struct stat *st); /* a large read-only file of an installed program */
 
 /* handover.c */
-void program_hand_over(const char *path, const uint8_t *build_id, size_t length);
+void program_hand_over(const char *path, const uint8_t *build_id, size_t length, uint64_t stamp);
+uint64_t library_stamp(const char *path); /* see trace/handed.h; 0: there is no such file */
 void fault_hand_over(uintptr_t address); /* of an access that is about to end the process */
 void library_hand_over(const char *path, const uint8_t *build_id, size_t length); /* if it is younger than the run */
 
@@ -620,7 +621,6 @@ static inline size_t memory_pages(size_t length) /* what is mapped, are whole pa
 }
 void memory_mapped_apply(uint8_t *fields);
 long memory_place(const struct call *call);                    /* for real; the places are chosen here or by the kernel */
-void memory_image_note(const char *path, const void *base, size_t size);
 size_t elf_build_id(const uint8_t *base, size_t size, const uint8_t **id);
 bool elf_is_go(const uint8_t *base, size_t size);
 
