@@ -38,9 +38,9 @@ func (q *queue) unlocks() {
 }
 
 func (q *queue) cancels(all []context.CancelFunc) {
-	for i, cancel := range all {
+	for _, cancel := range all {
 		cancel()
-		q.stored.Store(int32(i + 1)) // TestCancel
+		q.stored.Add(1) // TestCancel
 	}
 }
 

@@ -28,7 +28,7 @@ for seed in $(seq 40); do
     "$drd" simulate --seed "$seed" --plan plan -o even.drd -- sh old.sh 2>&1 | grep -q 'is even' && break
 done
 cp even.drd copy.drd
-cure='s|// BEFORE|token \|= 1|'
+cure='s|// BEFORE|token \|= one|'
 
 case="no cure"
 verify 1 even.drd 's|// BEFORE|draw()|' '.before == null and .now.failed == 1 and .own_result == "fails"'

@@ -166,13 +166,13 @@ void unseen_print(const struct raft_seen *seen, size_t width, FILE *out)
     const unsigned parts = raft_reach_parts(&seen->reach);
     if (!seen->reach.nodes) {
         fold_printf(out, width, "DRD found no Raft node, so it checked no rule of Raft%s%s.",
-                       *seen->problem ? ": " : "", seen->problem);
+                    *seen->problem ? ": " : "", seen->problem);
         return;
     }
 
     if (PARTS_ALL & ~parts)
         fold_printf(out, width, "DRD saw no %s, so it did not check those.",
-                       sight_words(PARTS_ALL & ~parts, "or", words));
+                    sight_words(PARTS_ALL & ~parts, "or", words));
     if (parts & SIGHT_LOG && !(parts & SIGHT_COMMANDS))
         fold_printf(out, width, "DRD saw no commands, so it compared only the terms of the entries.");
     if (parts & SIGHT_COMMITS && !seen->reach.has_compared)
@@ -185,9 +185,9 @@ void verdict_guess_print(const struct raft_seen *seen, size_t width, FILE *out)
 {
     if (*seen->guessed)
         fold_printf(out, width,
-                       "DRD guessed the fields of %s. `drd probe --guess > drd.probes` keeps the guess for you to "
-                       "correct%s.",
-                       seen->guessed, seen->is_watched ? "" : ", and an empty file switches it off");
+                    "DRD guessed the fields of %s. `drd probe --guess > drd.probes` keeps the guess for you to "
+                    "correct%s.",
+                    seen->guessed, seen->is_watched ? "" : ", and an empty file switches it off");
 }
 
 /* ---- JSON ---- */

@@ -421,7 +421,7 @@ static void raft_print(const struct catch *c, FILE *out)
     const unsigned seen = raft_reach_parts(&all.reach) & PARTS_ALL;
     if (!with_nodes) {
         fold_printf(out, 0, "DRD found no Raft node%s, so it checked no rule of Raft%s%s.",
-                               ran < c->tests ? " in the runs that ended" : "", *all.problem ? ": " : "", all.problem);
+                    ran < c->tests ? " in the runs that ended" : "", *all.problem ? ": " : "", all.problem);
         return;
     }
     fprintf(out, "DRD checked Raft's %s", seen ? sight_words(seen, "and", words) : "terms");

@@ -99,21 +99,21 @@ static void list_print(const struct changed_code *c, bool is_verbose, FILE *out)
     commit_short(c->commit[COMMIT_BAD], bad);
     if (!changed) {
         fold_printf(out, DIFF_SCREEN_COLUMNS,
-                       "In the programs that ran, DRD found no function of C, C++, Go or Rust that changed between %s "
-                       "and %s.",
-                       good, bad);
+                    "In the programs that ran, DRD found no function of C, C++, Go or Rust that changed between %s "
+                    "and %s.",
+                    good, bad);
         return;
     }
 
     const char *when = c->span.is_one_test ? "In the failed test" : "Before the failure";
     const char *seen = c->executions.unreplayed ? "at least " : "";
     if (c->rans)
-        fold_printf(out, DIFF_SCREEN_COLUMNS, "%zu function%s changed between %s and %s. %s, changed lines of %s%zu ran.%s", changed,
-                       plural(changed), good, bad, when, seen, c->rans,
-                       c->rans > 1 ? " Those that first ran last:" : "");
+        fold_printf(out, DIFF_SCREEN_COLUMNS,
+                    "%zu function%s changed between %s and %s. %s, changed lines of %s%zu ran.%s", changed,
+                    plural(changed), good, bad, when, seen, c->rans, c->rans > 1 ? " Those that first ran last:" : "");
     else
-        fold_printf(out, DIFF_SCREEN_COLUMNS, "%zu function%s changed between %s and %s. %s, %s.", changed, plural(changed), good, bad,
-                       when, *seen ? "DRD saw no changed line run" : "no changed line ran");
+        fold_printf(out, DIFF_SCREEN_COLUMNS, "%zu function%s changed between %s and %s. %s, %s.", changed,
+                    plural(changed), good, bad, when, *seen ? "DRD saw no changed line run" : "no changed line ran");
 
     const size_t rows = is_verbose ? c->rans : MIN(c->rans, CHANGES_SHOWN);
     rows_print(c, rows, is_verbose, out);
@@ -148,14 +148,16 @@ static void omissions_print(const struct changed_code *c, bool is_verbose, FILE 
     paths_print("The other run had uncommitted or unbuilt edits in", &c->edited[COMMIT_GOOD], ".", is_verbose, out);
     paths_print("DRD left out the changed submodule", &c->submodules, ".", is_verbose, out);
     if (x->bare_object && c->untraced.count)
-        fold_printf(out, DIFF_SCREEN_COLUMNS, "%s has no debug information: build it with -g.", text_base_name(x->bare_object));
+        fold_printf(out, DIFF_SCREEN_COLUMNS, "%s has no debug information: build it with -g.",
+                    text_base_name(x->bare_object));
     else
         paths_print("DRD found no code for some changes in", &c->untraced, ".", is_verbose, out);
     if (x->unreplayed)
-        fold_printf(out, DIFF_SCREEN_COLUMNS, "DRD could not replay %zu process%s: %s", x->unreplayed, x->unreplayed == 1 ? "" : "es",
-                       x->error.message);
+        fold_printf(out, DIFF_SCREEN_COLUMNS, "DRD could not replay %zu process%s: %s", x->unreplayed,
+                    x->unreplayed == 1 ? "" : "es", x->error.message);
     if (c->rans && c->span.has_late_end)
-        fold_printf(out, DIFF_SCREEN_COLUMNS, "The test printed its failure late, so the list may include its tear-down.");
+        fold_printf(out, DIFF_SCREEN_COLUMNS,
+                    "The test printed its failure late, so the list may include its tear-down.");
 }
 
 void changes_print(const struct changed_code *c, bool is_verbose, FILE *out)

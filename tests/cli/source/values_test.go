@@ -118,9 +118,9 @@ func TestNegative(t *testing.T) {
 // Go's DWARF keeps m in its first register throughout the loop, which follows the early return in the code.
 //
 //go:noinline
-func (m *member) commit(t *testing.T, acks map[string]int) {
+func (m *member) commit(t *testing.T, acks map[string]int) int {
 	if len(acks) == 0 {
-		return
+		return 0
 	}
 	matched := make([]int, 0, len(acks))
 	for _, index := range acks {
@@ -131,6 +131,7 @@ func (m *member) commit(t *testing.T, acks map[string]int) {
 	if quorum < m.term {
 		t.Error("term is", m.term)
 	}
+	return quorum
 }
 
 func TestMisplaced(t *testing.T) {

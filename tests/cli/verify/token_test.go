@@ -6,6 +6,9 @@ import (
 	"testing"
 )
 
+// With a constant, the compiler would remove the check that a cure makes needless.
+var one byte = 1
+
 func draw() byte {
 	b := make([]byte, 1)
 	rand.Read(b)
