@@ -99,9 +99,13 @@ if command -v go >/dev/null; then
 fi
 
 if command -v rustc >/dev/null; then
-    rustc -g -o rust "$sources/threads.rs"
-    simulate rust -- ./rust
-    shows runs/rust.drd threads.rs rust "2 threads .* wait for each other"
+    for mangling in v0 legacy; do
+        RUSTC_BOOTSTRAP=1 rustc -g -Z unstable-options -C symbol-mangling-version=$mangling -o rust "$sources/threads.rs"
+        simulate $mangling -- ./rust
+        shows runs/$mangling.drd threads.rs rust "2 threads .* wait for each other"
+    done
+    "$drd" triage runs/v0.drd runs/legacy.drd >out 2>err || true
+    [ "$(grep -o '[0-9a-f]*-DEADLOCK' out | sort -u | wc -l)" = 1 ] || wrong "the mangling changes the fingerprint"
 fi
 
 case $(/usr/bin/python3 --version) in "Python 3.1"[1-4].*)

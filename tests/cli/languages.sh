@@ -103,7 +103,7 @@ for level in -O0 -O2; do
 done
 stands program.c put clang -g -gdwarf-4 -O1 -o program program.c
 stands program.go 'main.(*server).commit' go build -o program program.go
-stands program.rs '<program::Server<T> as program::Node>::commit' rustc -g -o program program.rs
+stands program.rs '<program::Server as program::Node>::commit' rustc -g -C symbol-mangling-version=v0 -o program program.rs
 stands program.rs 'as program::Node>::commit' rustc -g -O -o program program.rs
 stands program.c put gcc -g -gsplit-dwarf -O2 -o program program.c
 

@@ -1,4 +1,5 @@
 /* FAILED: the error message, how the command ended, and which nodes and other tests failed. */
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -68,7 +69,8 @@ static void command_say(struct doc *d, const struct account *a)
     describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
     char *program = xstrndup(a->command, strcspn(a->command, " "));
     const bool is_long = strlen(a->command) + strlen(end) + strlen("`` ") > DOC_ROW;
-    const bool is_test_program = strstr(a->command, "-test.run") || strstr(program, "/deps/");
+    const bool is_of_cargo = strstr(program, "/deps/") || !fnmatch("*/build/*/out/*", program, 0);
+    const bool is_test_program = strstr(a->command, "-test.run") || is_of_cargo;
     if (is_long && is_test_program && a->item->test[0])
         doc_line(d, "`%s ...` %s", text_base_name(program), end);
     else

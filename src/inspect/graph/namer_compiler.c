@@ -43,8 +43,9 @@ bool namer_is_bookkeeping(struct namer *n, uint32_t branch)
         const bool is_flag = has_memory && test->base == RSP && test->kind == INSN_TEST && test->immediate == 1;
         const char *text = is_flag && line ? code_text(c, line) : "";
         const bool is_condition = strstr(text, "if ") || strstr(text, "while ");
-        return (is_absolute && test->displacement == CANARY) ||
-               (is_flag && !is_condition && may_call(c, jump, line, "drop_in_place"));
+        if (is_flag && !is_condition)
+            return may_call(c, jump, line, "drop_in_place") || may_call(c, jump, line, "drop_glue");
+        return is_absolute && test->displacement == CANARY;
     }
     if (has_memory && test->base == R14 && test->displacement == GO_STACK_GUARD)
         return true;

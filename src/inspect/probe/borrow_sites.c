@@ -247,8 +247,8 @@ void borrows_bind(struct nodes *n, struct program *program, struct bound_place *
                                          "wait_timeout", "sleep",         "block_on",       "notify_one",
                                          "notify_all",   "park",          "park_timeout",   NULL};
     /* The inner parts of channels and locks are called through the outer ones. */
-    static const char *const inner[] = {"mpmc",          "3sys", "..sys..", "flavors", "4chan4", "parking_lot_core",
-                                        "7runtime4park", NULL};
+    static const char *const inner[] = {
+        "mpmc", "::sys::", "flavors", "::chan::", "parking_lot_core", "::runtime::park::", NULL};
     struct binding *binding = n->now;
     struct borrows *b = binding->borrows = xcalloc(1, sizeof *b);
     b->nodes = n;

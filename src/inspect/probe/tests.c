@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "program/rust.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
@@ -149,21 +150,14 @@ static void parallel_begin(struct tests *t, struct hit *h)
 
 /* ---- Rust and C++ ---- */
 
-/* "_ZN2kv5tests4vote28_$u7b$$u7b$closure..." is the test "tests::vote". */
-static void rust_name_write(const char *mangled, char out[TEST_NAME])
+/* "kv::tests::vote::{{closure}}" is the test "tests::vote". */
+static void rust_name_write(const char *symbol, char out[TEST_NAME])
 {
-    size_t used = 0;
-    char *part;
-    if (strncmp(mangled, "_ZN", 3) != 0 || !strstr(mangled, "closure"))
-        return;
-    bool is_crate = true;
-    for (size_t length; (length = strtoul(is_crate ? mangled + 3 : mangled, &part, 10)) != 0; is_crate = false) {
-        if (length > strlen(part) || !strncmp(part, "_$u7b$", 6) || used + length + 3 > TEST_NAME)
-            return;
-        if (!is_crate)
-            used += (size_t)snprintf(out + used, TEST_NAME - used, "%s%.*s", used ? "::" : "", (int)length, part);
-        mangled = part + length;
-    }
+    char name[2 * TEST_NAME];
+    const char *closure = rust_name(symbol, name, sizeof name) ? strstr(name, "::{{closure}}") : NULL;
+    const char *path = closure ? strstr(name, "::") + strlen("::") : NULL;
+    if (closure && path < closure)
+        snprintf(out, TEST_NAME, "%.*s", (int)(closure - path), path);
 }
 
 /* The harness gets the address of a shim, which calls a closure inside the test function. */

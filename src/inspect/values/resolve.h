@@ -170,7 +170,7 @@ void symbols_resolve_function(struct program *p, const char *name, const char *s
 void symbols_resolve_libc(struct program *p, const char *name, struct sites *out);
 /* Adds a site without variables for each function whose mangled name contains `part`. */
 void symbols_resolve(struct program *p, const char *part, struct sites *out);
-/* The same for each function of Rust with one of these names, unless its mangled name mentions one of `skipped`.
+/* The same for each function of Rust with one of these names, unless its whole name has one of `skipped`.
  * The lists end with NULL. */
 void symbols_resolve_rust(struct program *p, const char *const *names, const char *const *skipped, struct sites *out);
 const char *symbol_at(struct program *p, uint64_t address); /* NULL: no function begins there */

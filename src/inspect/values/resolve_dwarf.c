@@ -388,7 +388,7 @@ static void see_function(struct search *s, Dwarf_Die *die, const char *name)
 }
 
 /* A pass over the DWARF of a large program takes seconds, and a probe file has dozens of places. */
-void resolve_dwarf_function(struct program *p, const char *pattern, struct sites *out)
+static void functions_add(struct program *p, const char *pattern, struct sites *out)
 {
     struct search s = {.program = p, .out = out};
     for (size_t i = 0, count = dwarf_functions_list(p); i < count; i++) {
@@ -399,6 +399,20 @@ void resolve_dwarf_function(struct program *p, const char *pattern, struct sites
             dwarf_diecu(&die, &s.unit, NULL, NULL))
             function_add(&s, &die);
     }
+}
+
+/* Rust 1.100 drops a value with drop_glue. Its drop_in_place is a wrapper that only explicit calls go through. */
+void resolve_dwarf_function(struct program *p, const char *pattern, struct sites *out)
+{
+    const size_t before = out->count;
+    const char *drop = strstr(pattern, "drop_in_place");
+    if (drop) {
+        char *glue = xasprintf("%.*sdrop_glue%s", (int)(drop - pattern), pattern, drop + strlen("drop_in_place"));
+        functions_add(p, glue, out);
+        free(glue);
+    }
+    if (out->count == before)
+        functions_add(p, pattern, out);
 }
 
 /* The copy may lack parameters, or list them in another order than its origin does. */

@@ -6,10 +6,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "program/rust.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "values/expr.h"
 #include "values/resolve.h"
+
+#define RUST_NAME_MOST 1024
 
 /* The full table of a file, or else the dynamic one. */
 struct symbol_table {
@@ -122,12 +125,19 @@ static bool is_whole_name(const char *mangled, const char *at, size_t length)
     return begins_name && (at[length] == '$' || at[length] == '.');
 }
 
-bool symbol_has_path(const char *mangled, const char *path, size_t length)
+static bool is_whole_word(const char *text, const char *at, size_t length)
 {
-    const char *at = mangled;
+    const bool begins = at == text || !(isalnum((unsigned char)at[-1]) || at[-1] == '_');
+    return begins && !(isalnum((unsigned char)at[length]) || at[length] == '_');
+}
+
+static bool has_path(const char *text, const char *path, size_t length,
+                     bool (*is_whole)(const char *text, const char *at, size_t length))
+{
+    const char *at = text;
     for (const char *end = path + length; path < end; path += strspn(path, ":")) {
         const size_t name = strcspn(path, ":<");
-        while (name && (at = memmem(at, strlen(at), path, name)) != NULL && !is_whole_name(mangled, at, name))
+        while (name && (at = memmem(at, strlen(at), path, name)) != NULL && !is_whole(text, at, name))
             at++;
         if (!at)
             return false;
@@ -140,6 +150,15 @@ bool symbol_has_path(const char *mangled, const char *path, size_t length)
     return true;
 }
 
+/* A v0 symbol of Rust also has the names of its type arguments: Link<Node>::send is no Node::send. */
+bool symbol_has_path(const char *mangled, const char *path, size_t length)
+{
+    char name[RUST_NAME_MOST];
+    if (text_starts(mangled, "_R") && rust_name(mangled, name, sizeof name))
+        return has_path(name, path, length, is_whole_word);
+    return has_path(mangled, path, length, is_whole_name);
+}
+
 static bool table_has_path(const struct symbol_table *t, const char *path)
 {
     const char *name;
@@ -147,7 +166,7 @@ static bool table_has_path(const struct symbol_table *t, const char *path)
     if (!table_mentions(t, path, strcspn(path, ":<")))
         return false;
     for (int i = 0; (name = symbol_next(t, &i, &symbol)) != NULL;) {
-        if (!strcmp(name, path) || symbol_has_path(name, path, strlen(path)))
+        if (!strcmp(name, path) || has_path(name, path, strlen(path), is_whole_name))
             return true;
     }
     return false;
@@ -223,31 +242,16 @@ void symbols_resolve(struct program *p, const char *part, struct sites *out)
     }
 }
 
-/* The older mangling ends with the name and a hash. The newer one has the name at its end, or before the type
- * arguments or the crate that made the instance. */
-static bool has_rust_name(const char *mangled, const char *name)
-{
-    const size_t length = strlen(name);
-    const bool is_older = mangled[1] == 'Z';
-    for (const char *at = mangled; (at = strstr(at, name)) != NULL; at++) {
-        const char *rest = at + length;
-        const bool is_last = is_older ? text_starts(rest, "17h") : !isdigit((unsigned char)*rest);
-        if (is_last && isdigit((unsigned char)at[-1]) && is_whole_name(mangled, at, length))
-            return true;
-    }
-    return false;
-}
-
 void symbols_resolve_rust(struct program *p, const char *const *names, const char *const *skipped, struct sites *out)
 {
     const struct symbols *s = symbols_of(p);
     for (const struct symbol *f = s->symbol; f < s->symbol + s->count; f++) {
-        const char *const *name = names;
-        if (!text_starts(f->name, "_ZN") && !text_starts(f->name, "_RNv") && !text_starts(f->name, "_RINv"))
+        char name[RUST_NAME_MOST];
+        if (!text_has_any(f->name, names) || !rust_name(f->name, name, sizeof name))
             continue;
-        while (*name && !has_rust_name(f->name, *name))
-            name++;
-        if (*name && !text_mentions_any(f->name, skipped) && !sites_have(out, f->address))
+
+        const char *colon = strrchr(name, ':');
+        if (colon && text_is_any(colon + 1, names) && !text_has_any(name, skipped) && !sites_have(out, f->address))
             site_add(out, f->address)->is_opaque = true;
     }
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "failure/frames.h"
+#include "program/rust.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -19,6 +20,8 @@ static struct replay_frame frame_of(const struct match *m)
     struct replay_frame frame = {.line = m->line};
     part_copy(m->function, frame.function, sizeof frame.function);
     part_copy(m->file, frame.file, sizeof frame.file);
+    if (text_ends(frame.file, ".rs"))
+        rust_name_plain(frame.function, frame.function, sizeof frame.function);
     if (!*frame.function)
         text_copy("<anonymous>", frame.function, sizeof frame.function);
     if (text_starts(frame.file, FILE_URL))

@@ -13,6 +13,7 @@
 #include "hang/last_panic.h"
 #include "hang/leak.h"
 #include "incident/incident.h"
+#include "program/rust.h"
 #include "replay/allowance.h"
 #include "stall/stall.h"
 #include "stall/stuck.h"
@@ -254,10 +255,18 @@ static bool hangs_collect(struct search *s, struct drd_error *e)
 
 /* ---- the fingerprint ---- */
 
-static void place_name(const struct replay_frame *f, char *out, size_t size)
+/* The type parameters in the name of a Rust function depend on the compiler's mangling. Earlier releases kept them. */
+enum type_parameters { PARAMETERS_DROPPED, PARAMETERS_KEPT };
+
+static void place_name(const struct replay_frame *f, enum type_parameters parameters, char *out, size_t size)
 {
-    if (*f->function)
-        snprintf(out, size, "%.100s in %.40s", f->function, text_base_name(f->file));
+    char function[sizeof f->function];
+    text_copy(f->function, function, sizeof function);
+    if (parameters == PARAMETERS_DROPPED && text_ends(f->file, ".rs"))
+        rust_name_plain(function, function, sizeof function);
+
+    if (*function)
+        snprintf(out, size, "%.100s in %.40s", function, text_base_name(f->file));
     else
         snprintf(out, size, "+%" PRIx64, f->offset);
 }
@@ -269,15 +278,15 @@ static int by_text(const void *a, const void *b)
 
 /* The functions in which the members wait and took their locks. Lines move with every edit, and thread numbers and the
  * length of a ring of equal threads change from run to run. */
-static void deadlock_name(const struct deadlock *d, struct verdict_fingerprint *out)
+static void deadlock_name(const struct deadlock *d, enum type_parameters parameters, struct verdict_fingerprint *out)
 {
     char part[DEADLOCK_MEMBERS][360], all[sizeof part + 64] = "deadlock";
     for (size_t i = 0; i < d->members; i++) {
         const struct wait_link *link = deadlock_link(d, i);
         char waits[160], held[160] = "";
-        place_name(&d->member[i]->frame[0], waits, sizeof waits);
+        place_name(&d->member[i]->frame[0], parameters, waits, sizeof waits);
         if (link && link->role <= ROLE_READS)
-            place_name(&link->frame, held, sizeof held);
+            place_name(&link->frame, parameters, held, sizeof held);
         snprintf(part[i], sizeof part[i], "%.20s %s%s%s", wait_kind_id(d->member[i]->kind), waits,
                  *held ? " held " : "", held);
     }
@@ -362,6 +371,15 @@ static void fingerprint_replace(struct conclusion *c, const struct conclusion_ru
     fingerprint_restore(c, run->store);
 }
 
+static void deadlock_fingerprint(struct conclusion *c, const struct conclusion_run *run, const struct deadlock *d)
+{
+    struct verdict_fingerprint former;
+    deadlock_name(d, PARAMETERS_KEPT, &former);
+    if (!text_is(former.value, d->name.value))
+        fingerprint_alias_add(c, &former);
+    fingerprint_replace(c, run, &d->name);
+}
+
 /* Raft's own state says nothing about the failure, and the nodes have processes of their own. */
 static bool is_unexplained(const struct search *s)
 {
@@ -429,7 +447,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
             h->deadlock.kind = DEADLOCK_NONE;
         if (!h->deadlock.kind)
             continue;
-        deadlock_name(&h->deadlock, &h->deadlock.name);
+        deadlock_name(&h->deadlock, PARAMETERS_DROPPED, &h->deadlock.name);
         if (!all->deadlock || is_more_telling(&h->deadlock, &all->deadlock->deadlock))
             all->deadlock = h;
     }
@@ -453,7 +471,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
         if (c->moment.source != MOMENT_UNKNOWN) /* The deadlock names the failure, and the stall follows from it. */
             s.stall->evidence = CLAIM_SEEN;
     }
-    fingerprint_replace(c, run, &h->deadlock.name);
+    deadlock_fingerprint(c, run, &h->deadlock);
     return true;
 }
 

@@ -152,6 +152,7 @@ const struct grammar_row grammar_tests[] = {
     {IN_ANY, "~Compiling %W v%A", DO_NOTHING, IN_ANY, 0, 0},
     {IN_ANY, "~Finished `%A` profile %A", DO_NOTHING, IN_ANY, 0, 0},
     {IN_ANY, "~Running %A (%A/deps/%A)", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "~Running %A (%A/build/%A/out/%A)", DO_NOTHING, IN_ANY, 0, 0},
     {IN_ANY, "note: test exited abnormally; %A", DO_NOTHING, IN_ANY, 0, 0},
     {IN_ANY, "error: %N target%A failed:", DO_NOTHING, IN_ANY, 0, 0},
     {IN_ANY, "note: run with `RUST_BACKTRACE%A", DO_NOTHING, IN_ANY, 0, 0},

@@ -1,11 +1,9 @@
 #include "program/cxx.h"
 
+#include <libiberty/demangle.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#ifdef HAVE_LIBIBERTY
-#include <libiberty/demangle.h>
 
 /* An operator's own brackets are no arguments: "operator<", "operator<<", "operator->", "operator()". */
 static size_t operator_length(const char *p, const char *begin)
@@ -37,13 +35,11 @@ static void arguments_drop(char *name)
     }
     *to = '\0';
 }
-#endif
 
 bool cxx_name(const char *symbol, char *out, size_t size)
 {
     if (strncmp(symbol, "_Z", 2) != 0)
         return false;
-#ifdef HAVE_LIBIBERTY
     char *name = cplus_demangle_v3(symbol, 0);
     if (!name)
         return false;
@@ -51,21 +47,12 @@ bool cxx_name(const char *symbol, char *out, size_t size)
     snprintf(out, size, "%s", name);
     free(name);
     return true;
-#else
-    (void)out, (void)size;
-    return false;
-#endif
 }
 
 bool cxx_is_template(const char *symbol)
 {
-#ifdef HAVE_LIBIBERTY
     char *name = cplus_demangle_v3(symbol, 0);
     const bool has_arguments = name && strchr(name, '<') && strchr(name, '>');
     free(name);
     return has_arguments;
-#else
-    (void)symbol;
-    return false;
-#endif
 }

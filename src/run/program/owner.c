@@ -29,6 +29,9 @@ static const struct path_rule path_rules[] = {
     /* Rust */
     {"^/rustc/*", CODE_RUNTIME, NULL},
     {"^/rust/deps/*", CODE_RUNTIME, NULL},
+    /* Cargo's trim-paths writes these. Rust 1.100 builds its standard library's dependencies with it. */
+    {"^/cargo/registry/*/hashbrown-[0-9]*/*", CODE_RUNTIME, NULL},
+    {"^/cargo/registry/*/*-[0-9]*/*", CODE_DEPENDENCY, NULL},
     {"rustc-[0-9]*/library/@(std|core|alloc)/*", CODE_RUNTIME, NULL},
     {"rustc-[0-9]*/*", CODE_DEPENDENCY, NULL},
     {"rustlib/src/rust/library/@(std|core|alloc)/*", CODE_RUNTIME, NULL},
@@ -271,6 +274,10 @@ static bool is_cgo(const char *function)
 /* A C++ project may have a namespace core. A JVM prints the module first: "java.base/java.util.ArrayList.get". */
 static enum code_owner function_owner(const char *path, const char *function)
 {
+    /* Any crate can implement its trait for a library's type, as in "<std::fs::File as kv::Disk>::sync". */
+    if (*function == '<' && text_ends(path, ".rs") && path_owner(path) == CODE_PROJECT)
+        return CODE_PROJECT;
+
     const bool may_be_rust = !*path || text_ends(path, ".rs");
     const char *class = text_base_name(function);
     if (is_cgo(function) || (may_be_rust ? is_rust_library(function) : is_of_crates("std", function)))

@@ -85,6 +85,7 @@ static const struct results_row rows[RESULTS_RUNNERS][ROWS_MOST] = {
         {"test result: ok.%A", SHOWS_COMPLETE | SHOWS_RAN, ROW_FAILURES, ROW_ANCHOR},
         {"test result: FAILED%A", SHOWS_TROUBLE | SHOWS_RAN, ROW_FAILURES, ROW_ANCHOR},
         {"%ARunning %A/deps/%U-%W", 0, ROW_PROGRAM, ROW_OUTSIDE},
+        {"%ARunning %A/build/%W/out/%U-%W", 0, ROW_PROGRAM, ROW_OUTSIDE},
         {"running 0 tests", SHOWS_NO_TESTS, ROW_NOTHING, ROW_ANCHOR | ROW_OUTSIDE},
         {"running %C test%A", SHOWS_BEGAN | SHOWS_OPENING, ROW_NOTHING, ROW_ANCHOR | ROW_OUTSIDE},
         {"test %T ... FAILED", SHOWS_FAILED, ROW_MENTION, ROW_ANCHOR | ROW_OUTSIDE},

@@ -74,8 +74,9 @@ static bool is_in_any(struct inspector *in, const struct stack_trace *trace, con
 /* A lock changes all the time, and says nothing about the data. */
 static bool is_in_lock(struct inspector *in, const struct stack_trace *trace)
 {
-    static const char *const names[] = {"sync.(*Mutex)", "sync.(*RWMutex)", "sync.(*Pool)",   "sys::sync", "sys::locks",
-                                        "::Mutex",       "::RwLock",        "::poison",       "::Arc<",    "pthread_",
+    static const char *const names[] = {"sync.(*Mutex)", "sync.(*RWMutex)", "sync.(*Pool)",   "sys::sync",
+                                        "sys::locks",    "::Mutex",         "::RwLock",       "::poison",
+                                        "::Arc<",        "::Arc::",         "::Arc as ",      "pthread_",
                                         "_Sp_counted",   "runtime.lock",    "runtime.unlock", NULL};
     return is_in_any(in, trace, names);
 }

@@ -220,6 +220,9 @@ static void cargo_text_names_tests(void **state)
                          "test result: FAILED. 0 passed; 2 failed\n";
     assert_string_equal(failed_in(report), "kv:a::b kv:c");
     assert_string_equal(entry_in(report, 0), "---- a::b stdout ----\nlost\n|||");
+    assert_string_equal(failed_in("  Running tests/log.rs (/build/target/debug/build/my-kv/1a2b/out/log-1a2b)\n"
+                                  "test a ... FAILED\ntest result: FAILED. 0 passed; 1 failed\n"),
+                        "log:a");
     assert_string_equal(failed_in("test result: ok. 3 passed\n"), "");
     assert_non_null(strstr(failed_in("test result: ok. 3 passed\n[  FAILED  ] A.b\n"), "line 2 shows a failure"));
 }
