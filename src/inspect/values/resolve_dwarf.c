@@ -49,7 +49,9 @@ static void scope_add(struct program *p, struct site *site, Dwarf_Die *scope, ui
         for (int end = dwarf_child(copy ? &origin : scope, &child); !end; end = dwarf_siblingof(&child, &child)) {
             const int tag = dwarf_tag(&child);
             const char *name = tag == DW_TAG_variable || tag == DW_TAG_formal_parameter ? dwarf_diename(&child) : NULL;
-            if (!name && !copy && tag == DW_TAG_formal_parameter) /* as that of Rust's drop_in_place */
+            /* "_" is the first parameter without a name: the value that Rust drops, or the future that it polls. */
+            const bool is_unnamed = !name && !copy && tag == DW_TAG_formal_parameter;
+            if (is_unnamed && !has_variable(site, first, "_"))
                 name = "_";
             if (name && (!copy || !has_variable(site, first, name)))
                 variable_add(p, site, &child, name);
