@@ -56,6 +56,21 @@ expect 0 "$drd" record --probes moved.probes -o bad.drd -- ./moved two_leaders
 expect 1 "$drd" explain --no-source bad.drd
 grep -q 'Election Safety' out || wrong "two leaders in Rust"
 
+# A type argument is no part of a function's path, and a drop has one name with each compiler.
+cat >link.rs <<'END'
+struct Node(String);
+struct Link<T>(T);
+impl Node { fn send(&self) { println!("node") } }
+impl<T> Link<T> { fn send(&self) { println!("link") } }
+fn main() { let link = Link(Node("n1".into())); link.0.send(); link.send() }
+END
+rustc -g link.rs
+expect 0 "$drd" record -o link.drd -- ./link
+for place in Node::send 'drop_in_place<link::Node>'; do
+    expect 0 "$drd" probe link.drd "$place"
+    [ "$(wc -l <out)" = 1 ] || wrong "$place is not reached once"
+done
+
 prints good1.drd 'Log::push index' 'index=1'
 prints good1.drd 'fill byte, at' 'byte=8  at=70000'
 prints good1.drd 'look len(by_hash), by_hash[39], by_order[499], set, ring' \
