@@ -53,12 +53,21 @@ void nodes_give_up(struct nodes *n, const char *format, ...)
     va_end(arguments);
 }
 
+void nodes_give_up_list(struct nodes *n, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    char *line = xvasprintf(format, arguments);
+    va_end(arguments);
+    buffer_add(&n->give_ups, line, strlen(line));
+    buffer_add(&n->give_ups, "\n", 1);
+    free(line);
+}
+
 static void give_up_add(struct nodes *n, uint32_t process, uint32_t unit, const char *reason)
 {
-    char line[300];
-    snprintf(line, sizeof line, "%u %u %.*s\n", process, unit, (int)MIN(strcspn(reason, "\n"), 200), reason);
     if (!n->now || n->now->mode != PROBE_APPLIES)
-        buffer_add(&n->give_ups, line, strlen(line));
+        nodes_give_up_list(n, "%u %u %.*s", process, unit, (int)MIN(strcspn(reason, "\n"), 200), reason);
 }
 
 void nodes_give_up_test(struct nodes *n, const struct life *scope, bool is_rest, const char *reason)

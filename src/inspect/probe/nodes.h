@@ -170,6 +170,7 @@ __attribute__((format(printf, 2, 3))) void nodes_note(struct nodes *n, const cha
 __attribute__((format(printf, 2, 3))) void nodes_give_up(struct nodes *n, const char *format, ...);
 /* The same for the rest of a test, or else of a process. */
 void nodes_give_up_test(struct nodes *n, const struct life *scope, bool is_rest, const char *reason);
+__attribute__((format(printf, 2, 3))) void nodes_give_up_list(struct nodes *n, const char *format, ...); /* give_ups */
 /* bind.c: the package by which the file is for this program; NULL if there is none. With `needs_nodes`, a program that
  * links the package but none of the file's types and functions does not count. */
 const char *probe_file_package(const struct probe_file *f, struct program *p, bool needs_nodes);

@@ -121,7 +121,8 @@ static bool lines_copy(struct nodes *to, const struct buffer *from, struct trace
 
 static bool notes_copy(struct nodes *to, const struct nodes *from, struct tracer *t)
 {
-    return lines_copy(to, &from->notes, t, nodes_note) && lines_copy(to, &from->unwatched, t, nodes_give_up);
+    return lines_copy(to, &from->notes, t, nodes_note) && lines_copy(to, &from->unwatched, t, nodes_give_up) &&
+           lines_copy(to, &from->give_ups, t, nodes_give_up_list);
 }
 
 /* Whoever reads the table checks its content. */

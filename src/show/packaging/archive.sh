@@ -42,7 +42,8 @@ unchanged. Their licences are in this folder.
 another version of a library, build the target `archive` from DRD's source.
 
 END
-for library in "$@" "$("$compiler" -print-file-name=libc.a)" "$("$compiler" -print-libgcc-file-name)"; do
+# libgcc needs no notice, by GCC's Runtime Library Exception. So the compiler need not be Debian's.
+for library in "$@" "$("$compiler" -print-file-name=libc.a)"; do
     package=$(dpkg-query -S "$(realpath "$library")" | cut -d: -f1)
     if [ -z "$package" ] || ! cp "/usr/share/doc/$package/copyright" "$licences/$package"; then
         echo "The archive cannot be built: no package has the licence of $library." >&2

@@ -44,6 +44,26 @@ static void one_less_and_a_learner(void **state)
     breaks_none(f);
 }
 
+static void learners_wait_for_nothing(void **state)
+{
+    struct facts *f = *state;
+    lead(f);
+    change(f, 0, 3, 2, "0 1 2 3*");
+    change(f, 0, 4, 2, "0 1 2 3 4*");
+    change(f, 0, 5, 2, "0 1 2 3 4* 5*");
+    breaks_none(f);
+}
+
+static void a_learner_hides_no_pending_change(void **state)
+{
+    struct facts *f = *state;
+    lead(f);
+    change(f, 0, 3, 2, "0 1 2 3");
+    change(f, 0, 4, 2, "0 1 2 3 4*");
+    change(f, 0, 5, 2, "0 1 2 3 4");
+    assert_non_null(break_find(f, RAFT_T19));
+}
+
 static void two_more(void **state)
 {
     struct facts *f = *state;
@@ -469,6 +489,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(one_more), TEST(one_less_and_a_learner), TEST(two_more), TEST(one_for_another), TEST(two_more_jointly),
+        TEST(learners_wait_for_nothing), TEST(a_learner_hides_no_pending_change),
         TEST(before_its_own_term), TEST(before_it_is_seen_to_lead), TEST(before_it_leads_at_all),
         TEST(before_its_own_entry_is_committed), TEST(while_another_is_pending), TEST(after_a_compaction), TEST(of_others), TEST(read_back),
         TEST(counted_by_the_old_one), TEST(down_to_one_at_once), TEST(after_an_untold_commit), TEST(committed_alone_and_told_later),

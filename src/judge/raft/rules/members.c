@@ -50,6 +50,29 @@ void reason_members(const struct step *s, struct raft_break *b, const struct raf
     break_reason(b, &m->at, "has the configuration of index {}: {}", say_index(m->index), say_sentence(&names));
 }
 
+static bool is_voter_of(void *text, const char *id)
+{
+    return members_has(text, id);
+}
+
+/* A change of non-voters changes no majority, so it need not wait, and no other change need wait for it. */
+static bool keeps_voters(const struct raft_members *old, const struct raft_members *now)
+{
+    if (strchr(old->text, '|') || strchr(now->text, '|'))
+        return strcmp(old->text, now->text) == 0;
+    return members_all(old->text, is_voter_of, now->text) && members_all(now->text, is_voter_of, old->text);
+}
+
+/* The configuration that introduced the voters of `m`, as far as the node's configurations are known. */
+static const struct raft_members *voters_origin(const struct raft_book *b, const struct raft_members *m)
+{
+    for (const struct raft_members *earlier; m->index && (earlier = members_at(b, m->index - 1)); m = earlier) {
+        if (!keeps_voters(earlier, m))
+            break;
+    }
+    return m;
+}
+
 /* False: its words are not known yet. */
 static bool check_change(struct step *s, const struct change *c)
 {
@@ -58,20 +81,21 @@ static bool check_change(struct step *s, const struct change *c)
     const struct raft_members *old = members_at(&n->book, index - 1), *now = members_at(&n->book, index);
     if (!now || now->index != index)
         return false;
-    if (!old || strcmp(old->text, now->text) == 0)
+    if (!old || keeps_voters(old, now))
         return true;
+    const struct raft_members *previous = voters_origin(&n->book, old);
     const char *text = now->text;
     struct raft_break *b = NULL;
     struct sentence from = step_members(s, old->text), to = step_members(s, text);
     /* A deferred change is seen only once it is committed, which implies the first two conditions. So does a commit as the only voter. */
     bool is_ready = now->deferred || old->index <= members_committed_alone(n, old);
-    if (!is_ready && !leader_committed_by(s, old, old->index)) {
+    if (!is_ready && !leader_committed_by(s, old, previous->index)) {
         b = break_add(s, RAFT_T19, RAFT_SPOILS_MEMBERS, term, index, "pending");
         break_text(b, "pending",
                    "{}, leader of term {}, changed the configuration at index {} from {} to {} while the one of index "
                    "{} was not committed",
                    say_subject(n->name), say_term(term), say_index(index), say_sentence(&from), say_sentence(&to),
-                   say_index(old->index));
+                   say_index(previous->index));
     } else if (!is_ready && n->commit_term < term && !leader_committed_by(s, old, n->commit + 1)) {
         b = break_add(s, RAFT_T19, RAFT_SPOILS_MEMBERS, term, index, "term");
         break_text(b, "term",
