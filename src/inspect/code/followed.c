@@ -75,7 +75,8 @@ bool followed_image(const struct code *c, const struct code_image *image)
     const char *name = text_base_name(image->path);
     if (text_starts(name, "libdrd_") || text_is(name, "drd_loader"))
         return false;
-    if (image == c->image || !text_starts_any(image->path, installed))
+    const bool is_installed = text_starts_any(image->path, installed) || path_is_cxx_library(image->path);
+    if (image == c->image || !is_installed)
         return true;
     return strstr(name, "raft") || (c->also && strstr(name, c->also));
 }

@@ -51,6 +51,10 @@ static const struct path_rule path_rules[] = {
     {"^(@(elixir|ex_unit|logger|mix|stdlib|kernel) *", CODE_RUNTIME, NULL},
     /* C and C++ */
     {"include/c++/*", CODE_RUNTIME, NULL},
+    /* A GCC that no distribution packaged is outside /usr, and its libraries keep their debug information. */
+    {"libstdc++-v3/*", CODE_RUNTIME, NULL},
+    {"libgcc/*", CODE_SYSTEM, NULL},
+    {"lib/gcc/*/[0-9]*/include/*", CODE_SYSTEM, NULL},
     {"usr/include/*", CODE_SYSTEM, NULL},
     {"usr/lib/*", CODE_SYSTEM, NULL},
     {"libsanitizer/*", CODE_SYSTEM, NULL},
@@ -300,6 +304,12 @@ bool function_is_of_test_library(const char *function)
 bool path_is_rust_harness(const char *path)
 {
     return path_owner(path) == CODE_DEPENDENCY && glob_matches("library/test/src/*", path);
+}
+
+bool path_is_cxx_library(const char *path)
+{
+    static const char *const names[] = {"libstdc++.so.", "libc++.so.", "libc++abi.so.", "libgcc_s.so.", NULL};
+    return text_starts_any(text_base_name(path), names);
 }
 
 bool path_is_of_marks(const char *path)

@@ -202,13 +202,6 @@ static bool is_libc(const struct stack_object *object)
     return text_starts_any(name, names);
 }
 
-/* What a program calls, and what throws for it. */
-static bool is_cxx_library(const struct stack_object *object)
-{
-    static const char *const names[] = { "libstdc++.so.", "libc++.so.", "libc++abi.so.", "libgcc_s.so.", NULL };
-    return text_starts_any(text_base_name(object->path), names);
-}
-
 static bool is_shim(const struct stack_object *object)
 {
     const char *name = text_base_name(object->path);
@@ -544,7 +537,7 @@ static void owner_set(struct stack_frame *f, const struct unwind *u, const struc
     Dwarf_Addr bias;
     Dwarf_Die *unit = *f->frame.file ? unit_at(place->module, place->pc - !place->here, &bias) : NULL;
     f->owner = unit_owner(unit ? scopes_directory(unit) : NULL, f->frame.file, f->frame.function);
-    if (is_cxx_library(f->object))
+    if (path_is_cxx_library(f->object->path))
         f->owner = CODE_RUNTIME;
     else if (is_libc(f->object))
         f->owner = CODE_SYSTEM;
