@@ -129,6 +129,14 @@ static uint32_t followed_compute(const struct decoded *d)
     return op_label(RANK_VALUE);
 }
 
+static bool matches_constant(const struct decoded *d)
+{
+    const struct operand *p = &d->operand[0];
+    if (d->operand[1].cell != CELL_IMMEDIATE || !d->immediate)
+        return false;
+    return bytes_value(CELL(p->cell).byte + p->offset, p->size) == bytes_value(CELL(CELL_IMMEDIATE).byte, p->size);
+}
+
 void compute_execute(const struct decoded *d)
 {
     uint32_t label;
@@ -146,8 +154,10 @@ void compute_execute(const struct decoded *d)
                 result_write(d, p, label);
         }
     }
-    if (d->writes_flags)
+    if (d->writes_flags) {
         machine.thread.flags_label = label;
+        machine.thread.has_matched = d->action == DO_COMPARE && matches_constant(d);
+    }
 }
 
 void compute_address(const struct decoded *d)

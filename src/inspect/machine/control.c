@@ -116,6 +116,30 @@ static void guard_open(struct decoded *d, uint32_t cause, uint64_t to)
     }
 }
 
+/* the innermost open choice of the running function, or NULL */
+static const struct choice *choice_last(void)
+{
+    const struct thread *t = &machine.thread;
+    return t->choices && t->choice[t->choices - 1].depth == t->depth ? &t->choice[t->choices - 1] : NULL;
+}
+
+/* A case lasts through tests of chosen values, which are mostly the library's own state and errors. */
+static uint32_t case_label(const struct decoded *d, uint32_t cause)
+{
+    if (d->action != DO_BRANCH || machine.thread.has_matched)
+        return label_make(RANK_CHOSEN, label_op(cause));
+    const struct choice *last = choice_last();
+    return last && label_rank(cause) == RANK_CHOSEN ? last->of_case : 0;
+}
+
+uint32_t control_global(void)
+{
+    const struct choice *last = choice_last();
+    if (!last)
+        return 0;
+    return last->of_case ?: last->label;
+}
+
 /* A library's constants have the label of the branch that chose them, as when an encoder writes "true". */
 static void choice_open(const struct decoded *d, uint32_t cause)
 {
@@ -126,12 +150,16 @@ static void choice_open(const struct decoded *d, uint32_t cause)
     text_find_joins(d->function);
     if (d->doomed)
         return;
-    const struct choice *last = t->choices ? &t->choice[t->choices - 1] : NULL;
-    if (last && last->depth == t->depth && last->join == d->join)
+    const struct choice opened = {.join = d->join,
+                                  .label = label_make(RANK_CHOSEN, label_op(cause)),
+                                  .of_case = case_label(d, cause),
+                                  .depth = t->depth};
+    const struct choice *last = choice_last();
+    if (last && last->join == d->join)
         t->choices--;
     if (t->choices == CHOICES)
         memmove(t->choice, t->choice + 1, --t->choices * sizeof *t->choice);
-    t->choice[t->choices++] = (struct choice){d->join, label_make(RANK_CHOSEN, label_op(cause)), t->depth};
+    t->choice[t->choices++] = opened;
 }
 
 static void call_add(uint32_t target_label, uint64_t target)

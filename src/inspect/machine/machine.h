@@ -100,6 +100,7 @@ enum cell_number {
 struct choice {
     uint64_t join;
     uint32_t label;
+    uint32_t of_case; /* the label of the switch in whose case the branch is, or 0 */
     int depth;
 };
 
@@ -108,7 +109,8 @@ struct thread {
     uint64_t pc;
     uint64_t flags; /* ax after lahf and seto %al */
     uint32_t flags_label;
-    bool goes_down; /* the direction flag */
+    bool has_matched; /* The flags say that a value equals a constant other than 0, as in a case of a switch. */
+    bool goes_down;   /* the direction flag */
 
     /* In followed code, `control` is as in struct op. In a library it is the OP_CALL or 0, and `frame` is 0. */
     uint32_t control, frame;
@@ -263,6 +265,7 @@ void control_jump(struct decoded *d, uint32_t target_label, const struct decoded
 uint32_t control_call(uint32_t target_label, uint64_t target); /* Returns the label of the return address. */
 void control_return(uint32_t address_label, uint64_t to);
 void control_end_loop(void);
+uint32_t control_global(void); /* the label of the branch that chose a library's global, or 0 */
 
 /* The label of a constant, while no operations are made. */
 static inline uint32_t control_constant(void)

@@ -33,7 +33,9 @@ static void table_label(const struct decoded *d, struct cell *value, unsigned si
     if (!is_static && (!is_looked_up || label_is_exact(offset->label[0])))
         return;
     const uint32_t pointer = pointer_origin(CELL(d->base == CELL_NONE ? d->index : d->base).label[0]);
-    const uint32_t selector = label_merge(offset->label[0], is_static ? pointer : 0);
+    /* Any open branch has chosen the address of the table, which says less than its index. */
+    const bool only_index_counts = label_is_data(offset->label[0]) && label_rank(pointer) == RANK_CHOSEN;
+    const uint32_t selector = label_merge(offset->label[0], is_static && !only_index_counts ? pointer : 0);
     const bool is_own_number = d->index == CELL_NONE && label_rank(pointer) > RANK_CHOSEN &&
                                op_at(label_op(pointer))->value == bytes_value(value->byte, size);
     if (label_is_data(selector) && (is_own_number || (size <= TABLE_ENTRY_MOST && !d->number)))
@@ -141,6 +143,21 @@ static void constant_move(const struct decoded *d, struct cell *value)
         register_write(d, to, value, to->size);
 }
 
+/* A global in which no followed value was stored is as good as a constant. Go's JSON decoder returns one for "true". */
+static void global_label(struct cell *value, unsigned size)
+{
+    const uint32_t choice = control_global();
+    for (unsigned i = 0; i < size && choice; i++) {
+        if (!label_is_data(value->label[i]))
+            value->label[i] = choice;
+    }
+}
+
+static bool is_global(const struct decoded *d, const struct operand *p)
+{
+    return p->cell == CELL_MEMORY && d->base == CELL_NONE && d->index == CELL_NONE && !d->is_thread_local;
+}
+
 void move_execute(const struct decoded *d)
 {
     const struct operand *to = &d->operand[0], *from = &d->operand[1];
@@ -150,6 +167,8 @@ void move_execute(const struct decoded *d)
     if (!machine.records) {
         if (is_zero)
             labels_fill(value.label, machine.made, CELL_BYTES / 2);
+        else if (is_global(d, from))
+            global_label(&value, from->size);
     } else if (from->cell == RSP && to->cell == RBP) {
         register_write(d, to, &value, from->size);
         return;
