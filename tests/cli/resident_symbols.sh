@@ -18,7 +18,7 @@ debug_information='
     dwarf_decl_file dwarf_dieoffset dwarf_getlocations dwarf_lowpc instruction_read scopes_directory scopes_find unit_owner'
 # Only a test in another language than Go has a suite, or sets a node's fields.
 native_tests='
-    code_tests_file dwarf_getsrc_die nodes_suite operand_find scopes_declaration_file suite_has_program
+    code_tests_file dwarf_getsrc_die nodes_suite operand_find rust_name scopes_declaration_file suite_has_program
     suite_is_in_program suite_test_at tracer_memory tracer_unwinder unwinder_destroy unwinder_name unwinder_trace'
 # Errors and rare paths use these, and are left to drd. Some compiler flags bring __assert_fail and fopen64.
 c_library='

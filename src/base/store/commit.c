@@ -9,6 +9,7 @@
 #include "store/started_file.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
+#include "util/cxx_library.h"
 #include "util/git.h"
 #include "util/interpreter.h"
 #include "util/text.h"
@@ -144,7 +145,8 @@ bool commit_may_build(const char *path)
     static const char *const system[] = {"/usr/bin/", "/usr/sbin/", "/usr/lib", "/bin/",
                                          "/sbin/",    "/lib/",      "/lib64/",  NULL};
     static const char *const own[] = {"drd_", "libdrd_", NULL};
-    return *path == '/' && !text_starts_any(path, system) && !text_starts_any(text_base_name(path), own);
+    const bool is_of_system = text_starts_any(path, system) || path_is_cxx_library(path);
+    return *path == '/' && !is_of_system && !text_starts_any(text_base_name(path), own);
 }
 
 /* Collects the keys of the project's programs and libraries, each after a byte with its length. */

@@ -7,6 +7,7 @@
 #include "program/owner.h"
 #include "store/own_probes.h"
 #include "util/alloc.h"
+#include "util/cxx_library.h"
 #include "util/text.h"
 
 /* The import path in a Go file's path begins at the last folder that is named like a host. Versions are left out. */

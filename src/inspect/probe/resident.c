@@ -31,6 +31,7 @@ static struct buffer request_make(const struct nodes *n, const struct store_proc
 {
     const struct table *table = n->sampled == table_add ? n->context : NULL;
     const struct resident_request head = {.events = p->events,
+                                          .number = p->number,
                                           .mode = n->mode[p - n->run->process],
                                           .files = n->files,
                                           .fills_table = table != NULL,

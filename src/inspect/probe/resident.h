@@ -9,6 +9,7 @@
 
 struct resident_request {
     uint64_t events; /* of the process */
+    uint32_t number; /* likewise */
     enum probe_mode mode;
     size_t files;
     bool fills_table;

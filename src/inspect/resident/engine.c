@@ -105,6 +105,7 @@ void resident_begin(void)
     struct resident_result *result = heap_begin(sizeof *result);
 
     const char *text = request->text;
+    process.number = request->number;
     process.events = request->events;
     process.node = xstrdup(text_take(&text));
     process.exe = xstrdup(text_take(&text));

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/cxx_library.h"
 #include "values/go_line.h"
 
 #define LINE_COPIES_MOST 256
@@ -65,7 +66,8 @@ bool program_file_is_system(const struct tracer_object *file)
 {
     const char *path = file->path;
     return strstr(path, "/libc.so") || strstr(path, "/ld-linux") || strstr(path, "/libm.so") ||
-           strstr(path, "/libpthread.so") || strstr(path, "/ld-musl") || strstr(path, "drd_loader");
+           strstr(path, "/libpthread.so") || strstr(path, "/ld-musl") || strstr(path, "drd_loader") ||
+           path_is_cxx_library(path);
 }
 
 void program_read_dwarf(struct program *p)

@@ -83,7 +83,7 @@ struct sites {
 struct program *program_open(const struct tracer_object *files, size_t count);
 void program_close(struct program *p); /* accepts NULL */
 void program_read_dwarf(struct program *p);
-bool program_file_is_system(const struct tracer_object *file); /* libc, or a loader */
+bool program_file_is_system(const struct tracer_object *file); /* libc, libstdc++ or a loader */
 bool program_has_package(const struct go_program *go, const char *package);
 
 /* `place` is FILE:LINE, FUNCTION, or for Go FUNCTION(ARGUMENTS) (RESULTS). A function may have wildcards, and may be

@@ -313,12 +313,6 @@ bool path_is_rust_harness(const char *path)
     return path_owner(path) == CODE_DEPENDENCY && glob_matches("library/test/src/*", path);
 }
 
-bool path_is_cxx_library(const char *path)
-{
-    static const char *const names[] = {"libstdc++.so.", "libc++.so.", "libc++abi.so.", "libgcc_s.so.", NULL};
-    return text_starts_any(text_base_name(path), names);
-}
-
 bool path_is_of_marks(const char *path)
 {
     return word_find("drd.h drd.go drd.rs drd.py", text_base_name(path), "") != 0;

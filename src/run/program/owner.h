@@ -46,8 +46,6 @@ bool code_is_of_test(const char *path, const char *function);
 bool code_tests_file(const char *path, const char *subject);
 /* The file is of the crate that runs Rust's tests. */
 bool path_is_rust_harness(const char *path);
-/* The file is the shared standard library of C++, or the library that throws its exceptions. */
-bool path_is_cxx_library(const char *path);
 /* The file is drd.h, or one that docs/marks.md has people copy. It is DRD's code, although the project has it. */
 bool path_is_of_marks(const char *path);
 

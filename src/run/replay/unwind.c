@@ -13,6 +13,7 @@
 #include "replay/stack.h"
 #include "util/alloc.h"
 #include "util/consulted.h"
+#include "util/cxx_library.h"
 #include "util/text.h"
 
 #define PLACES_MOST 512 /* of a deeper stack the rest is left out */
