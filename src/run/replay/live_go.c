@@ -29,6 +29,7 @@ struct go_program *live_go_open(uint32_t pid)
 {
     struct go_program *go = NULL;
     struct stack *s = xcalloc(1, sizeof *s);
+    s->live = true;
     stack_objects_live(s, pid);
     for (const struct stack_object *o = s->object; o < s->object + s->objects && !go; o++)
         go = go_open(o->file, o->base - linked_address(o->file));

@@ -1,4 +1,5 @@
 /* The files that the stopped process had mapped, as its stream says: libraries that were loaded later are no files in a replay. */
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -86,6 +87,7 @@ static bool map_line(char *line, uint64_t *base, char **path)
 
 bool stack_objects_live(struct stack *s, uint32_t pid)
 {
+    assert(s->live); /* Otherwise each file is looked up in the run, which may not be open. */
     char name[64], line[4352], *path;
     uint64_t base;
     snprintf(name, sizeof name, "/proc/%u/maps", pid);
