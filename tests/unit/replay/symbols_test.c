@@ -109,7 +109,7 @@ static int make_run(void **state)
     (void)state;
     struct store_process process[6] = { 0 };
     struct drd_error e = { 0 };
-    struct library libc = library_at((uintptr_t)&bsearch);
+    struct library libc = library_at((uintptr_t)&getsubopt);
     assert_true(readlink("/proc/self/exe", self, sizeof self - 1) > 0);
     scratch_enter(scratch, sizeof scratch);
     struct build_id id = id_of(self), late = id_of(libc.path);
@@ -150,7 +150,7 @@ static void functions_have_names(void **state)
     assert_ptr_equal(symbols_at(y, 1, (uintptr_t)on_tick), symbols_at(y, 1, (uintptr_t)on_tick)); /* found once */
     assert_string_equal(symbols_at(y, 5, (uintptr_t)on_tick), "on_tick");
     assert_string_equal(symbols_at(y, 2, (uintptr_t)on_tick), "on_tick");                         /* its parent's memory */
-    assert_string_equal(symbols_at(y, 2, (uintptr_t)&bsearch), "bsearch");                      /* exported names only */
+    assert_string_equal(symbols_at(y, 2, (uintptr_t)&getsubopt), "getsubopt");                  /* exported names only */
     symbols_destroy(y);
 }
 
@@ -171,7 +171,7 @@ static void what_is_not_sure_has_none(void **state)
     (void)state;
     struct symbols *y = symbols_create(store);
     assert_null(symbols_at(y, 1, 16));
-    assert_null(symbols_at(y, 1, (uintptr_t)&bsearch)); /* mapped in the child only */
+    assert_null(symbols_at(y, 1, (uintptr_t)&getsubopt)); /* mapped in the child only */
     assert_null(symbols_at(y, 3, (uintptr_t)on_tick));   /* another build */
     assert_null(symbols_at(y, 4, (uintptr_t)on_tick));
     assert_null(symbols_at(y, 6, (uintptr_t)on_tick));

@@ -50,7 +50,8 @@ static void group(struct triage *t)
 static void known(struct triage *t, const char *text)
 {
     struct drd_error e = {0};
-    char file[] = "/tmp/drd-known-XXXXXX";
+    static char file[32]; /* The triage keeps the name. */
+    strcpy(file, "/tmp/drd-known-XXXXXX");
     int fd = mkstemp(file);
     assert_true(fd >= 0);
     assert_int_equal(write(fd, text, strlen(text)), strlen(text));
