@@ -11,6 +11,7 @@
 #include "describe/beside.h"
 #include "hang/hang.h"
 #include "promise/promise.h"
+#include "screen/repeats.h"
 #include "sections/account.h"
 #include "sections/waits.h"
 #include "source/syntax.h"
@@ -197,6 +198,7 @@ bool explanation_read(struct explanation *x, struct conclusion *c, const struct 
     *x = (struct explanation){.verdict = v, .account = v->account, .is_redacted = redact_is(run->store)};
     /* After the memory limit, a replay would need that memory again. */
     places_read(x, v, run, (wanted & CONCLUSION_SOURCE) && !v->exhaustion);
+    repeats_read(x, run, (wanted & CONCLUSION_SOURCE) && !v->exhaustion);
     cuts_read(v);
     return true;
 }
@@ -219,5 +221,6 @@ void explanation_fini(struct explanation *x)
     doc_fini(&x->blocked);
     doc_fini(&x->waiting);
     free(x->wait_source);
+    free(x->repeats);
     *x = (struct explanation){0};
 }

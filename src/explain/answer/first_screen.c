@@ -174,15 +174,13 @@ static const char *unread_words(const struct verdict *v)
     return v->model->nodes ? "read no Raft messages in this run" : "read no Raft in this run";
 }
 
-static void no_cause_describe(struct diagnostic *d, const struct explanation *x)
+static void no_cause_describe(struct diagnostic *d, const struct verdict *v)
 {
-    const struct verdict *v = x->verdict;
     const char *beyond = d->places && diagnostic_is_crash(v) ? " beyond this line" : "";
     if (unread_words(v))
         diagnostic_note(d, NOTE_HARM, "DRD found no cause%s. It %s.", beyond, unread_words(v));
     else
         diagnostic_note(d, NOTE_HARM, "DRD found no cause%s.", beyond);
-    diagnostic_add_waits(d, x);
 }
 
 static bool seems_to_have_raft(const struct verdict *v)
@@ -277,12 +275,18 @@ static void failure_describe(struct diagnostic *d, const struct explanation *x)
 {
     const struct verdict *v = x->verdict;
     const struct describer *describer = describer_of(v->claims.failure);
+    const bool has_stalled = verdict_has_stalled(v);
+    const bool leads_with_answer = has_stalled && *d->title;
+    if (leads_with_answer)
+        first_answer_describe(d, v);
+    const size_t first_place = d->places;
     if (describer->failure)
         describer->failure(d, x);
     else
         diagnostic_add_failure(d, x);
-    first_answer_describe(d, v);
-    if (v->promise && !v->promise->is_about_progress) { /* The rest is about the end of the run, long after the harm. */
+    if (!leads_with_answer)
+        first_answer_describe(d, v);
+    if (v->promise && !v->promise->is_about_progress && !has_stalled) { /* The rest is long after the harm. */
         if (!diagnostic_fact_count(d, FACT_WRITE))
             diagnostic_add_cluster(d, v);
         return;
@@ -294,17 +298,16 @@ static void failure_describe(struct diagnostic *d, const struct explanation *x)
     if (found && *found->second.place)
         diagnostic_note(d, NOTE_HARM, "A second check is flaky too, at %s: %s", found->second.place,
                         found->second.message);
-    if (v->promise || diagnostic_is_at_crash(d, v)) /* Its faults, or its line, are a cause of some kind. */
-        diagnostic_add_waits(d, x);
-    else if (d->evidence == CLAIM_POSSIBLE && !verdict_violation(v) && !states_are_verdict(v))
-        no_cause_describe(d, x);
-    else if (v->hangs && !v->hangs->deadlock &&
-             waiter_heads_lock_queue(v->hangs->waiting.hang, v->hangs->waiting.waiter))
-        diagnostic_add_waits(d, x);
-    else if (unread_words(v) && seems_to_have_raft(v))
+    const bool has_cause_of_some_kind = v->promise || diagnostic_is_at_crash(d, v); /* its faults, or its line */
+    const bool lacks_cause = d->evidence == CLAIM_POSSIBLE && !verdict_violation(v) && !states_are_verdict(v);
+    if (lacks_cause && !has_cause_of_some_kind)
+        no_cause_describe(d, v);
+    else if (!has_cause_of_some_kind && unread_words(v) && seems_to_have_raft(v))
         diagnostic_note(d, NOTE_DETAIL, "DRD %s", unread_words(v));
-    if (!v->checked) /* The screen has the clients' operations instead. */
-        diagnostic_add_facts(d, v);
+    if (has_stalled)
+        diagnostic_add_stall(d, x, first_place);
+    else if (!v->checked) /* The screen has the clients' operations instead. */
+        diagnostic_add_facts(d, x);
     if (d->evidence == CLAIM_POSSIBLE)
         diagnostic_add_exit_files(d, x);
 }

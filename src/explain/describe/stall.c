@@ -27,15 +27,6 @@ const char *stall_title(const struct stall *s)
 
 /* ---- the first screen ---- */
 
-static const char *stall_headline(const struct verdict *v, const struct stall *s, char out[REASON_TEXT])
-{
-    struct reasons renamed;
-    verdict_short_reasons(v, &s->headline, &renamed);
-    reasons_first_line(&renamed, out, REASON_TEXT);
-    reasons_fini(&renamed);
-    return out;
-}
-
 static void stall_describe(struct diagnostic *d, const struct verdict *v, const struct stall *s)
 {
     char headline[REASON_TEXT];

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -129,8 +130,9 @@ struct diagnostic_fact *diagnostic_fact(struct diagnostic *d, enum diagnostic_fa
                                         const char *name, const char *format, ...)
 {
     assert(d->facts < DIAGNOSTIC_FACTS);
-    assert(!d->facts || d->fact[d->facts - 1].kind <= kind);
     struct diagnostic_fact *f = &d->fact[d->facts++];
+    for (; f > d->fact && f[-1].kind > kind; f--)
+        f[0] = f[-1];
     *f = (struct diagnostic_fact){.kind = kind, .need = need, .count = 1};
     text_copy(name, f->name, sizeof f->name);
     va_list arguments;
@@ -138,6 +140,25 @@ struct diagnostic_fact *diagnostic_fact(struct diagnostic *d, enum diagnostic_fa
     vsnprintf(f->text, sizeof f->text, format, arguments);
     va_end(arguments);
     return f;
+}
+
+/* A wrapper may make the call, so the line of its caller is given too. */
+void diagnostic_fact_place(struct diagnostic_fact *f, const struct replay_frame *frame, size_t frames)
+{
+    for (size_t i = 0; i < frames; i++) {
+        char function[sizeof frame->function];
+        const char *file = text_base_name(frame[i].file);
+        const size_t used = strlen(f->place), room = sizeof f->place - used;
+        function_name(&frame[i], function, sizeof function);
+        if (!*function && !frame[i].line)
+            snprintf(function, sizeof function, "%.100s+0x%" PRIx64, frame[i].object, frame[i].offset);
+        if (i == 0 && frame->line)
+            snprintf(f->place, room, "%s:%u%s%s", file, frame->line, *function ? ", in " : "", function);
+        else if (i == 1 && frame[i].line)
+            snprintf(f->place + used, room, ", from %s (%s:%u)", function, file, frame[i].line);
+        else
+            snprintf(f->place + used, room, "%s %s", i ? ", from" : "in", function);
+    }
 }
 
 void diagnostic_command(struct diagnostic *d, const char *label, const char *format, ...)
@@ -171,13 +192,15 @@ static void place_json(const struct diagnostic_place *p, struct json_writer *j)
 
 static void fact_json(const struct diagnostic_fact *f, struct json_writer *j)
 {
-    static const char *const kinds[FACT_KINDS] = {"state", "progress", "step", "wait", "line", "write", "operation"};
+    static const char *const kinds[FACT_KINDS] = {"state", "step", "line", "progress", "wait", "write", "operation"};
     jw_object(j);
     jw_put_string(j, "kind", kinds[f->kind]);
     jw_put_string(j, "name", f->name);
     jw_put_string(j, "text", f->text);
     jw_put_uint(j, "count", f->count);
     jw_put_text(j, "mark", f->mark);
+    if (*f->place)
+        jw_put_string(j, "place", f->place);
     jw_end(j);
 }
 
@@ -207,6 +230,8 @@ void diagnostic_json(const struct diagnostic *d, struct json_writer *j)
     }
     jw_end(j);
 
+    if (*d->since && diagnostic_fact_count(d, FACT_PROGRESS) + diagnostic_fact_count(d, FACT_WAIT))
+        jw_put_string(j, "since", d->since);
     if (d->facts) {
         jw_put_array(j, "facts");
         for (size_t i = 0; i < d->facts; i++)

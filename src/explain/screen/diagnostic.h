@@ -30,7 +30,8 @@
 #define DIAGNOSTIC_COMMANDS 5
 #define DIAGNOSTIC_NODES 9
 #define DIAGNOSTIC_PAIRS 6
-#define DIAGNOSTIC_FACTS (DIAGNOSTIC_NODES + DIAGNOSTIC_PAIRS + 12) /* The rest are steps, lines and a wait. */
+#define DIAGNOSTIC_WAITS 10
+#define DIAGNOSTIC_FACTS (DIAGNOSTIC_NODES + 2 * DIAGNOSTIC_PAIRS + DIAGNOSTIC_WAITS + 11) /* and steps and lines */
 #define DIAGNOSTIC_CELL 96
 #define DIAGNOSTIC_MARK 32
 #define DIAGNOSTIC_TEXT 600
@@ -75,10 +76,10 @@ struct diagnostic_note {
 
 enum diagnostic_fact_kind {
     FACT_STATE,
-    FACT_PROGRESS,
     FACT_STEP,
-    FACT_WAIT,
     FACT_LINE,
+    FACT_PROGRESS,
+    FACT_WAIT,
     FACT_WRITE,
     FACT_OPERATION,
     FACT_KINDS
@@ -104,8 +105,9 @@ extern const char *const node_column_names[NODE_COLUMNS];
 struct diagnostic_fact {
     enum diagnostic_fact_kind kind;
     enum diagnostic_need need;
-    char name[128]; /* of the step, or else of the node; a write and an operation have their time */
+    char name[128]; /* of the step or the node; the time of a write or an operation; "": it continues the row above */
     char text[DIAGNOSTIC_TEXT];
+    char place[DIAGNOSTIC_TEXT / 2];          /* "log.c:12, in append, from step (raft.c:80)"; may be "" */
     uint64_t count;                           /* of equal steps, from this one on */
     char mark[DIAGNOSTIC_MARK];               /* "T17"; may be "" */
     char cell[NODE_COLUMNS][DIAGNOSTIC_CELL]; /* FACT_STATE is drawn as a row of the table. */
@@ -130,6 +132,7 @@ struct diagnostic {
     size_t facts;
     size_t left_out[FACT_KINDS]; /* facts that had no room */
     char group[RAFT_NODE_NAME];  /* of the table, if the servers have several Raft groups */
+    char since[DIAGNOSTIC_TEXT / 2]; /* the heading of the repeats and waits of a stall; else "" */
     struct logs_table logs;      /* at a violation */
     const char *stop_label;      /* a constant: "stop at the pause"; NULL: the replay stops at the failure */
     char stop_event[96];         /* where that replay stops */
@@ -150,7 +153,8 @@ char *diagnostic_text(const struct diagnostic *d);        /* 80 columns, without
 void diagnostic_fit(struct diagnostic *d);                /* removes what matters least, until it has DIAGNOSTIC_ROWS */
 const char *diagnostic_level(const struct diagnostic *d); /* "error" or "warning" */
 const char *diagnostic_prefix(const struct diagnostic *d, enum diagnostic_note_kind kind); /* "help"; may be "" */
-char *diagnostic_facts_heading(const struct diagnostic *d);                                /* to be freed */
+/* The heading that stands before this fact, to be freed. NULL: it has none. */
+char *diagnostic_fact_heading(const struct diagnostic *d, const struct diagnostic_fact *f);
 char *diagnostic_fact_suffix(const struct diagnostic_fact *f); /* " (3 times) <-- T17"; to be freed */
 
 /* Returns the source line of a place, or NULL if the screen does not show it. Accepts NULL for `d`. */
@@ -170,6 +174,7 @@ void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const
 struct diagnostic_fact *diagnostic_fact(struct diagnostic *d, enum diagnostic_fact_kind kind, enum diagnostic_need need,
                                         const char *name, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
+void diagnostic_fact_place(struct diagnostic_fact *f, const struct replay_frame *frame, size_t frames);
 void diagnostic_command(struct diagnostic *d, const char *label, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 size_t diagnostic_fact_count(const struct diagnostic *d, enum diagnostic_fact_kind kind);

@@ -134,7 +134,7 @@ static bool last_place_fold(struct diagnostic *d)
     return false;
 }
 
-/* Steps and lines go first, the oldest of them first. Then go the last pair and the last node. NULL: there is none. */
+/* Steps and lines go first, the oldest of them first. Then go the last wait, pair and node. NULL: there is none. */
 static struct diagnostic_fact *fact_to_drop(struct diagnostic *d, enum diagnostic_need need)
 {
     struct diagnostic_fact *found = NULL;
@@ -142,7 +142,7 @@ static struct diagnostic_fact *fact_to_drop(struct diagnostic *d, enum diagnosti
         if (f->need != need)
             continue;
         found = f;
-        if (f->kind != FACT_STATE && f->kind != FACT_PROGRESS)
+        if (f->kind != FACT_STATE && f->kind != FACT_PROGRESS && f->kind != FACT_WAIT)
             break;
     }
     return found;
@@ -155,9 +155,14 @@ static bool fact_drop(struct diagnostic *d, enum diagnostic_need need)
     if (!f)
         return false;
 
-    d->left_out[f->kind]++;
-    d->facts--;
-    memmove(f, f + 1, (size_t)(d->fact + d->facts - f) * sizeof *f);
+    if (f->kind == FACT_PROGRESS && !*f->name) /* A request goes with its replies. */
+        f--;
+    const struct diagnostic_fact *next = f + 1, *end = d->fact + d->facts;
+    while (*f->name && next < end && next->kind == f->kind && !*next->name)
+        next++;
+    d->left_out[f->kind] += *f->name != '\0';
+    d->facts -= (size_t)(next - f);
+    memmove(f, next, (size_t)(end - next) * sizeof *f);
     if (!diagnostic_fact_count(d, FACT_STEP)) {
         d->commands -= d->offers_step;
         d->offers_step = false;

@@ -149,28 +149,42 @@ static void logs_print(const struct canvas *c, size_t width)
     logs_legend_draw(&pen);
 }
 
-char *diagnostic_facts_heading(const struct diagnostic *d)
+static bool is_of_stall(const struct diagnostic *d, const struct diagnostic_fact *f)
 {
-    if (d->fact->kind == FACT_WRITE)
-        return xstrdup("The write:");
-    if (d->fact->kind == FACT_OPERATION)
-        return xstrdup("The clients:");
+    return *d->since && (f->kind == FACT_PROGRESS || f->kind == FACT_WAIT);
+}
+
+/* Returns whether it has printed a count. */
+static bool left_out_put(size_t count, const char *noun, bool follows_another, FILE *out)
+{
+    if (count)
+        fprintf(out, "%s %zu %s%s", follows_another ? " and" : ", without", count, noun, count == 1 ? "" : "s");
+    return count > 0;
+}
+
+char *diagnostic_fact_heading(const struct diagnostic *d, const struct diagnostic_fact *f)
+{
+    const bool is_stall = is_of_stall(d, f);
+    if (f > d->fact && is_stall == is_of_stall(d, f - 1))
+        return NULL;
+    if (f->kind == FACT_WRITE || f->kind == FACT_OPERATION)
+        return xstrdup(f->kind == FACT_WRITE ? "The write:" : "The clients:");
 
     char *text = NULL;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
-    const size_t nodes = d->left_out[FACT_STATE];
-    const size_t pairs = d->left_out[FACT_PROGRESS];
-    fputs("Last seen", out);
-    if (*d->group)
+    fputs(is_stall ? d->since : "Last seen", out);
+    if (*d->group && !is_stall)
         fprintf(out, " in group %s", d->group);
-    if (d->has_inferred_end && d->fact->kind == FACT_STATE)
+    if (d->has_inferred_end && f->kind == FACT_STATE)
         fputs(" (~ inferred)", out);
-    if (nodes)
-        fprintf(out, ", without %zu node%s", nodes, nodes == 1 ? "" : "s");
-    if (pairs)
-        fprintf(out, "%s %zu pair%s", nodes ? " and" : ", without", pairs, pairs == 1 ? "" : "s");
-    fputs(nodes || pairs ? " (see drd log):" : ":", out);
+
+    bool lacks = !is_stall && left_out_put(d->left_out[FACT_STATE], "node", false, out);
+    if (is_stall || !*d->since)
+        lacks |= left_out_put(d->left_out[FACT_PROGRESS], "pair", lacks, out);
+    if (is_stall)
+        lacks |= left_out_put(d->left_out[FACT_WAIT], "wait", lacks, out);
+    fputs(lacks && !is_stall ? " (see drd log):" : ":", out);
     fclose(out);
     return text;
 }
@@ -181,6 +195,26 @@ char *diagnostic_fact_suffix(const struct diagnostic_fact *f)
     if (f->count > 1)
         snprintf(times, sizeof times, " (%s times)", text_count(f->count, count, sizeof count));
     return xasprintf("%s%s%s", times, *f->mark ? "  <-- " : "", f->mark);
+}
+
+/* The place ends the row if it fits there. Otherwise it gets a row, without the callers that have no room. */
+static void fact_place_print(const struct canvas *c, const char *place, size_t used, const char *margin)
+{
+    char *visible = text_visible(place, strlen(place), 0);
+    if (used + strlen("  ") + text_columns(visible) <= c->style.width) {
+        fprintf(c->out, "  %s", visible);
+        free(visible);
+        return;
+    }
+
+    const size_t column = strlen(margin) + CONTINUED;
+    for (char *end = visible + strlen(visible); end > visible && column + text_columns(visible) > c->style.width; end--) {
+        if (text_starts(end, ", from "))
+            *end = '\0';
+    }
+    fprintf(c->out, "\n%*s", (int)column, "");
+    rows_print(c, visible, column, margin, 1);
+    free(visible);
 }
 
 /* A long text is cut before its suffix, which matters more. */
@@ -195,6 +229,8 @@ static void fact_print(const struct canvas *c, const struct diagnostic_fact *f, 
     fprintf(c->out, "%s%c %s%*s", *f->mark ? c->style.strong : "", *f->mark ? '>' : ' ', name,
             (int)(name_width + 2 - text_columns(name)), "");
     rows_print(c, whole, column, margin, TEXT_ROWS);
+    if (*f->place)
+        fact_place_print(c, f->place, column + text_columns(whole), margin);
     fprintf(c->out, "%s\n", *f->mark ? c->style.plain : "");
     free(whole);
     free(suffix);
@@ -243,21 +279,24 @@ static void table_print(const struct canvas *c, size_t nodes)
 
 static void facts_print(const struct canvas *c)
 {
-    char *heading = diagnostic_facts_heading(c->d);
-    rows_print(c, heading, 0, "", 1);
-    fputc('\n', c->out);
-    free(heading);
-
     const size_t nodes = diagnostic_fact_count(c->d, FACT_STATE);
-    if (nodes)
-        table_print(c, nodes);
-
     const struct diagnostic_fact *end = c->d->fact + c->d->facts;
-    size_t width[2] = {0}; /* of the names of nodes, and of steps */
-    for (const struct diagnostic_fact *f = c->d->fact + nodes; f < end; f++)
-        width[f->kind == FACT_STEP] = MAX(width[f->kind == FACT_STEP], text_columns(f->name));
-    for (const struct diagnostic_fact *f = c->d->fact + nodes; f < end; f++)
-        fact_print(c, f, MIN(width[f->kind == FACT_STEP], MIN(NAME_COLUMNS, c->style.width / 2)));
+    size_t width[FACT_KINDS] = {0}; /* of the names */
+    for (const struct diagnostic_fact *f = c->d->fact; f < end; f++)
+        width[f->kind] = MAX(width[f->kind], text_columns(f->name));
+
+    for (const struct diagnostic_fact *f = c->d->fact; f < end; f++) {
+        char *heading = diagnostic_fact_heading(c->d, f);
+        if (heading) {
+            rows_print(c, heading, 0, "", 1);
+            fputc('\n', c->out);
+        }
+        free(heading);
+        if (f->kind != FACT_STATE)
+            fact_print(c, f, MIN(width[f->kind], MIN(NAME_COLUMNS, c->style.width / 2)));
+        else if (f == c->d->fact)
+            table_print(c, nodes);
+    }
 }
 
 /* A command is never wrapped, since it is copied. */

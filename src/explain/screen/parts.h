@@ -6,6 +6,7 @@
 #include "hang/hang.h"
 #include "screen/diagnostic.h"
 #include "sections/explanation.h"
+#include "stall/stall.h"
 
 #define REASONS_MOST 5
 
@@ -27,8 +28,15 @@ size_t reasons_describe(struct diagnostic *d, const struct verdict *v, const str
 void waiter_describe(struct diagnostic *d, const struct explanation *x, const struct hang *h, const struct waiter *w,
                      const char *reason);
 void deadlock_members_describe(struct diagnostic *d, const struct explanation *x);
-/* Where a test or a stuck node waited, if the failure is no deadlock. */
-void diagnostic_add_waits(struct diagnostic *d, const struct explanation *x);
+
+/* stall.c: whether the screen is about a run that stopped making progress. */
+bool verdict_has_stalled(const struct verdict *v);
+const struct raft_cluster *stalled_cluster(const struct verdict *v); /* or else that of the failure; may be NULL */
+/* Adds the facts of such a run. The places from this index on are those of the test's failure. */
+void diagnostic_add_stall(struct diagnostic *d, const struct explanation *x, size_t first_failure_place);
+void diagnostic_add_repeats(struct diagnostic *d, const struct explanation *x);
+void diagnostic_add_waits(struct diagnostic *d, const struct explanation *x); /* stall_waits.c */
+const char *stall_headline(const struct verdict *v, const struct stall *s, char out[REASON_TEXT]);
 
 /* exits.c: the later rows of FAILED, which say how a node ended, and which of its writes failed. */
 void diagnostic_add_endings(struct diagnostic *d, const struct explanation *x);
@@ -42,12 +50,17 @@ void diagnostic_add_last_lines(struct diagnostic *d, const struct explanation *x
 /* actions.c */
 void diagnostic_add_actions(struct diagnostic *d, const struct verdict *v);
 
-/* steps.c: the facts about a node that crashed, exited or made no progress. */
-void diagnostic_add_facts(struct diagnostic *d, const struct verdict *v);
+/* steps.c: the facts about a node that crashed or exited, or else about the cluster. */
+void diagnostic_add_facts(struct diagnostic *d, const struct explanation *x);
+/* The last steps and lines of the node that made no progress. */
+void diagnostic_add_stuck_node(struct diagnostic *d, const struct verdict *v);
 
-/* nodes.c: the table of a cluster's nodes, and the exchanges that have gone silent or repeat. The leader's exchange
- * with the node `focus` is added in any case. `focus` may be -1. */
-void nodes_describe(struct diagnostic *d, const struct verdict *v, size_t cluster, int focus);
+/* nodes.c: the table of a cluster's nodes. The node `focus` matters most; it may be -1. */
+struct node_steps;
+uint64_t nodes_end(const struct verdict *v); /* ns: the failure, or the start of a teardown before it */
+bool node_is_listed(const struct verdict *v, size_t node, const struct raft_cluster *cluster);
+bool node_is_down(const struct verdict *v, const struct node_steps *n);
+void nodes_describe(struct diagnostic *d, const struct verdict *v, const struct raft_cluster *cluster, int focus);
 /* The same for the cluster of the failure, if the screen names no cause. */
 void diagnostic_add_cluster(struct diagnostic *d, const struct verdict *v);
 

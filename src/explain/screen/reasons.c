@@ -4,17 +4,43 @@
 #include "screen/parts.h"
 #include "verdict/names.h"
 
-/* Returns the reason that begins the title, or SIZE_MAX if the reasons begin with mere context. That a node was silent
- * is only a symptom, if another reason says why. */
+/* What a node did wrong is not visible in its messages alone. These reasons are events that keep a correct node from
+ * working. */
+static bool is_evidence(const struct reason *r)
+{
+    if (r->is_hidden || r->is_likely)
+        return false;
+    return r->is_injected || r->source || r->kind == REASON_DEADLOCK;
+}
+
+/* A missing majority is a cause if evidence shows why its nodes are missing. */
+static bool is_arithmetic(const struct reason *r)
+{
+    switch (r->kind) {
+    case REASON_MINORITY:
+    case REASON_ALONE:
+    case REASON_REACHES_FEW:
+    case REASON_FEW_REACHED:
+    case REASON_ALL_DOWN: return true;
+    default: return false;
+    }
+}
+
+/* Returns the reason that begins the title, or SIZE_MAX if no reason is a cause. That a node was silent is only a
+ * symptom, and the evidence behind it is the title. */
 static size_t title_reason(const struct reasons *all, size_t first)
 {
-    const bool is_symptom = reason_silent_node(&all->item[first]);
-    for (struct reason_line line = {0}; is_symptom && reasons_next_line(all, &line);) {
+    const struct reason *head = &all->item[first];
+    if (is_evidence(head))
+        return first;
+    for (struct reason_line line = {0}; reasons_next_line(all, &line);) {
         const struct reason *r = &all->item[line.first];
-        if (r->explains == first + 1 && !r->is_likely && !reason_silent_node(r))
+        if (is_evidence(r) && is_arithmetic(head))
+            return first;
+        if (is_evidence(r) && r->explains == first + 1)
             return line.first;
     }
-    return reason_is_context(&all->item[first]) ? SIZE_MAX : first;
+    return SIZE_MAX;
 }
 
 size_t reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,

@@ -1,17 +1,14 @@
-/* The facts about a node that crashed, exited or made no progress: its last steps, its cluster, its last
- * lines, and where it waits. They claim no cause. */
+/* The facts about a node that crashed, exited or made no progress: its last steps, its cluster and its last lines. They
+ * claim no cause. */
 #include <string.h>
 
 #include "account/account.h"
 #include "account/exit_groups.h"
-#include "hang/hang.h"
 #include "log/last_lines.h"
 #include "log/quote.h"
 #include "screen/diagnostic.h"
 #include "screen/parts.h"
-#include "sections/waits.h"
-#include "stall/stall.h"
-#include "stall/stuck.h"
+#include "stall/span.h"
 #include "steps/step_words.h"
 #include "util/text.h"
 #include "util/units.h"
@@ -99,20 +96,6 @@ static void kept_add(struct screen *s, const struct node_steps *n)
     }
 }
 
-/* What the leader did about the node's latest refusal, which may be nothing. */
-static void reaction_add(struct screen *s, int leader, int node)
-{
-    const struct node_steps *l = last_steps_of(s->all, leader);
-    const struct folded_step *f = kept_before(l, RANK_RARE, UINT64_MAX);
-    for (; f; f = kept_before(l, RANK_RARE, f->latest)) {
-        const struct step_message *m = &f->step.received;
-        if (m->type != RAFT_APPEND_ENTRIES_RESULT || m->success || step_peer_node(&s->names, &f->step, m) != node)
-            continue;
-        row_add(s, &f->step, f->count, NEED_IMPORTANT, "");
-        return;
-    }
-}
-
 static void rule_add(struct screen *s)
 {
     const struct raft_break *b = s->v->cause.rule_break;
@@ -149,10 +132,8 @@ static void node_describe(struct screen *s, int node, const struct raft_step *in
     row_add(s, in_hand, 1, NEED_KEY, "then the crash");
     if (in_hand)
         row_add(s, &n->origin, 1, s->out->class ? NEED_USEFUL : NEED_KEY, "");
-    if (has_leader && n->refusals && !in_hand)
-        reaction_add(s, leader, node);
     kept_add(s, n);
-    nodes_describe(s->out, s->v, s->v->model->node[node].cluster, has_leader ? node : peer);
+    nodes_describe(s->out, s->v, &s->v->model->cluster[s->v->model->node[node].cluster], has_leader ? node : peer);
     rows_describe(s);
 }
 
@@ -166,29 +147,6 @@ static void lines_describe(struct diagnostic *d, const struct incidents *inciden
         log_quote_shorten(text, DIAGNOSTIC_COLUMNS + DIAGNOSTIC_COLUMNS / 2);
         diagnostic_fact(d, FACT_LINE, i + 1 == count ? NEED_USEFUL : NEED_SPARE, p->node, "%s", text);
     }
-}
-
-static const struct waiter *main_thread(const struct hangs *all, const struct store_process *p)
-{
-    for (size_t i = 0; all && i < all->count; i++) {
-        const struct waits *waits = &all->item[i].waits;
-        if (all->item[i].process == p)
-            return waiter_find(waits, waits->is_go ? 1 : 0);
-    }
-    return NULL;
-}
-
-static void wait_describe(struct diagnostic *d, const struct hangs *all, const struct store_process *p)
-{
-    const struct waiter *w = main_thread(all, p);
-    const struct replay_frame *f = w && w->kind != WAIT_RUNS ? &w->frame[waiter_own_frame(w)] : NULL;
-    if (!f || !*f->function || diagnostic_line(d, f))
-        return;
-    char place[DIAGNOSTIC_TEXT] = "";
-    if (f->line)
-        snprintf(place, sizeof place, " (%s:%u)", text_base_name(f->file), f->line);
-    diagnostic_fact(d, FACT_WAIT, NEED_IMPORTANT, p->node, "its main thread waits%s, in %s%s", waiter_words(w),
-                    verdict_function_name(f).text, place);
 }
 
 /* ---- which node ---- */
@@ -251,21 +209,34 @@ static void crash_describe(struct screen *s)
         node_describe(s, node, NULL);
 }
 
-static void stuck_describe(struct screen *s)
+static void last_lines_describe(const struct screen *s)
 {
     const struct account *a = s->v->account;
     const struct store_process *p = stuck_process(s->v) ?: silent_server(a);
-    const int node = stuck_node(s->v);
-    if (node >= 0 && !s->out->class && !is_of_failed_cluster(s->v, node))
-        return;
+    if (p && !(a->exits && exit_groups_have(a->exits, p)))
+        lines_describe(s->out, a->incidents, p);
+}
 
-    node_describe(s, node, NULL);
-    if (!p || (a->exits && exit_groups_have(a->exits, p)))
+/* The rows of the stall have the steps that repeat, so these only fill the room that is left. */
+void diagnostic_add_stuck_node(struct diagnostic *d, const struct verdict *v)
+{
+    struct screen s = {.out = d, .v = v, .all = v->last_steps, .names = {v->model, v->process, v->processes}};
+    const int node = stuck_node(v);
+    if (node >= 0 && &v->model->cluster[v->model->node[node].cluster] != stalled_cluster(v))
         return;
-    if (!s->out->facts)
-        diagnostic_add_cluster(s->out, s->v);
-    wait_describe(s->out, s->v->hangs, p);
-    lines_describe(s->out, a->incidents, p);
+    if (last_steps_of(s.all, node))
+        kept_add(&s, last_steps_of(s.all, node));
+
+    const size_t count = s.rows;
+    s.rows = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct row r = s.row[i];
+        r.need = r.need > NEED_USEFUL ? NEED_USEFUL : r.need;
+        if (r.count < EXCHANGE_TRIES && r.need > NEED_SPARE)
+            s.row[s.rows++] = r;
+    }
+    rows_describe(&s);
+    last_lines_describe(&s);
 }
 
 /* No node stands out. If the failed check is in the nodes' own process, each gets its latest step that was not idle. */
@@ -286,30 +257,22 @@ static void cluster_describe(struct screen *s)
     rows_describe(s);
 }
 
-/* The cause of such a stall often says no more than that the node refuses, or that it is silent. */
-static bool is_stall_of_one_node(const struct verdict *v, const struct stall *stall)
+void diagnostic_add_facts(struct diagnostic *d, const struct explanation *x)
 {
-    const struct node_steps *n = last_steps_of(v->last_steps, stuck_node(v));
-    return n && !stall->is_injected && (stall->period.kind == STALL_MEMBER || n->refusals >= LAST_STEPS_CHANCES);
-}
-
-void diagnostic_add_facts(struct diagnostic *d, const struct verdict *v)
-{
+    const struct verdict *v = x->verdict;
     if (!v->account->failed)
         return;
 
     struct screen s = {.out = d, .v = v, .all = v->last_steps, .names = {v->model, v->process, v->processes}};
-    const struct stall *stall = v->stalls && v->stalls->count ? v->stalls->item : NULL;
     const bool lacks_cause = d->evidence == CLAIM_POSSIBLE && !verdict_violation(v) && !d->class;
-    const bool is_about_rule = verdict_is_about_rule(v);
-    const bool is_about_stall = stall && d->class && d->class == stall->class;
-    const bool is_about_crash = lacks_cause || is_about_rule || (is_about_stall && crash_step(v));
-    if (v->account->crash.process && is_about_crash)
+    if (v->account->crash.process && (lacks_cause || verdict_is_about_rule(v)))
         crash_describe(&s);
     else if (lacks_cause && exited_node(v) >= 0)
         node_describe(&s, exited_node(v), NULL);
-    else if (lacks_cause || (is_about_stall && is_stall_of_one_node(v, stall)))
-        stuck_describe(&s);
     if (!d->facts)
         cluster_describe(&s);
+    if (d->facts)
+        diagnostic_add_repeats(d, x);
+    if (lacks_cause && !v->account->crash.process)
+        last_lines_describe(&s);
 }

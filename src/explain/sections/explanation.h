@@ -20,6 +20,7 @@ struct explanation {
     struct doc waiting;
     struct wait_source *wait_source;
     size_t wait_sources;
+    struct repeats *repeats; /* owned; may be NULL */
     bool is_redacted;
 
     /* The command sets the rest. */

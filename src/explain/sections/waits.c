@@ -86,7 +86,7 @@ static const uint64_t *link_visitor(const struct hang *h, const struct wait_link
 {
     const struct waiter *holder = waiter_find(&h->waits, link->who);
     for (size_t i = 0; holder && i < holder->frames; i++)
-        if (holder->frame[i].line == link->frame.line)
+        if (holder->frame[i].line == wait_link_place(link)->line)
             return NULL;
     return &link->who;
 }
@@ -151,13 +151,14 @@ void waiter_rows(struct doc *d, struct explanation *x, const struct hang *h, con
             place_show(d, x, h, EXCERPT_CALLER, &w->frame[i], NULL);
     }
     for (const struct wait_link *link = w->link; link < w->link + w->links; link++) {
-        bool has_place = *link->frame.object;
+        const struct replay_frame *at = wait_link_place(link);
+        bool has_place = *at->object;
         doc_line(d, "%s %" PRIu64 " %s%s%s%s", hang_noun(h), link->who, link->has_ended ? "(ended) " : "",
                  roles[link->role].words, has_place ? roles[link->role].place : "",
-                 has_place ? place_text(&link->frame, place) : "")
+                 has_place ? place_text(at, place) : "")
             ->indent = DETAIL_INDENT;
         if (has_place)
-            place_show(d, x, h, EXCERPT_HOLDER, &link->frame, link_visitor(h, link));
+            place_show(d, x, h, EXCERPT_HOLDER, at, link_visitor(h, link));
     }
     if (w->has_no_waker)
         doc_line(d, "%s", no_waker_text(w->kind))->indent = DETAIL_INDENT;
@@ -270,7 +271,7 @@ static void json_waiter(struct json_writer *j, const struct hang *h, const struc
         jw_put_uint(j, "id", link->who);
         jw_put_string(j, "role", roles[link->role].id);
         jw_put_bool(j, "ended", link->has_ended);
-        json_place(j, &link->frame);
+        json_place(j, wait_link_place(link));
         jw_end(j);
     }
     jw_end(j);

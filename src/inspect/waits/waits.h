@@ -56,6 +56,7 @@ struct wait_link {
     enum wait_role role;
     bool has_ended;
     struct replay_frame frame; /* where it did that; `object` is "" if that is not known */
+    struct replay_frame caller; /* the first frame outside the system's headers, if `frame` is in one */
 };
 
 struct waiter {
@@ -95,6 +96,12 @@ struct waits {
     size_t waiters;
     char note[256]; /* why something is missing; "" if the result is complete */
 };
+
+/* The place of a link that people read. Fingerprints use link->frame. */
+static inline const struct replay_frame *wait_link_place(const struct wait_link *link)
+{
+    return link->caller.line ? &link->caller : &link->frame;
+}
 
 static inline bool wait_is_for_lock(enum wait_kind kind)
 {

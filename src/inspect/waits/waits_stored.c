@@ -61,6 +61,7 @@ static void waiter_write(struct json_writer *j, const struct waiter *w)
         jw_put_uint(j, "role", w->link[i].role);
         jw_put_bool(j, "ended", w->link[i].has_ended);
         frame_write(j, &w->link[i].frame);
+        waits_frames_write(j, &w->link[i].caller, w->link[i].caller.line != 0);
         jw_end(j);
     }
     jw_end(j);
@@ -149,6 +150,7 @@ static void waiter_read(struct waiter *w, const json_t *object)
         w->link[w->links] = (struct wait_link){.who = jr_wide_uint(link, "who"),
                                                .role = (enum wait_role)jr_wide_uint(link, "role"),
                                                .has_ended = jr_bool(link, "ended")};
+        waits_frames_read(link, &w->link[w->links].caller, 1);
         frame_read(&w->link[w->links++].frame, link);
     }
 }

@@ -256,7 +256,12 @@ static void link_user(struct inspection *in, struct wait_task *t, const struct w
     struct wait_link link = {.who = user->who, .role = user->role, .has_ended = !other};
     const struct stack_frame *frame;
     size_t frames = unwinder_name(in->unwinder, &user->trace, &frame);
-    frames_own(frame, frames, &link.frame, 1);
+    struct replay_frame own[WAIT_FRAMES] = {0};
+    const size_t count = frames_own(frame, frames, own, WAIT_FRAMES);
+    const size_t first = frames_skip_system(own, count);
+    link.frame = own[0];
+    if (first)
+        link.caller = own[first];
 
     bool is_last_of_user = true;
     for (const struct watch_user *later = user + 1; later < w->user + w->users; later++)

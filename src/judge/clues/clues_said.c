@@ -8,7 +8,7 @@
 #include "log/digest.h"
 #include "promise/lost_entry.h"
 #include "stall/stall.h"
-#include "stall/stuck.h"
+#include "stall/span.h"
 #include "util/alloc.h"
 #include "util/units.h"
 

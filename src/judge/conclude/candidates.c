@@ -10,7 +10,7 @@
 #include "hang/hang.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
-#include "stall/stall.h"
+#include "stall/span.h"
 #include "util/text.h"
 #include "verdict/names.h"
 
@@ -89,7 +89,7 @@ bool stall_claim(const struct verdict *v, struct claim *out)
     if (!has_stall)
         return false;
     const struct stall *s = &v->stalls->item[0];
-    if (s->evidence == CLAIM_POSSIBLE || stall_is_unfounded(s, v->model))
+    if (s->evidence == CLAIM_POSSIBLE || stall_is_unfounded(s, v->model) || stall_follows_shutdown(s))
         return false;
     if (follows_crash(v, s->period.from + STALL_LASTING)) /* Each election begins as a short stall. */
         return false;

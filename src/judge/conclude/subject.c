@@ -6,7 +6,7 @@
 #include "conclude/failed_tests.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
-#include "stall/stuck.h"
+#include "stall/span.h"
 #include "verdict/last_steps.h"
 #include "verdict/test_checks.h"
 

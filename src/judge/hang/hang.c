@@ -16,7 +16,7 @@
 #include "program/rust.h"
 #include "replay/allowance.h"
 #include "stall/stall.h"
-#include "stall/stuck.h"
+#include "stall/span.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -26,6 +26,7 @@
 
 #define SECOND 1000000000u
 #define TEARDOWN_MOST (3ull * SECOND) /* from the signal of a timeout to the end of the command */
+#define REPORT_MOST (SECOND / 20)    /* from the end of a wait to the report of its failure */
 
 struct search {
     struct conclusion *c;
@@ -38,6 +39,7 @@ struct search {
     bool is_timeout;                  /* one of these, or the error message names a timeout */
     bool is_explained;                /* A stall with another cause explains the failure. */
     bool wants_reporter, wants_nodes; /* to be inspected although nothing points to a hang */
+    bool shows_stall;                 /* The first screen has the waits of all processes. */
     struct stall *stall;
     const struct store_process *stuck; /* The first screen shows where it waits; may be NULL. */
     uint64_t time;                     /* ns: the moment that is shown */
@@ -173,7 +175,7 @@ static bool waits_complete(struct search *s, struct hang *h, bool is_reporter, s
         fresh.reported = s->leak->goroutine;
         fresh.reports = s->leak->goroutines;
     }
-    fresh.is_unsuspected = !is_reporter && !s->is_timeout && !s->stall;
+    fresh.is_unsuspected = !is_reporter && !s->is_timeout && !s->stall && !s->shows_stall;
     if (allowance_is_spent(&s->allowance, 0)) {
         s->all->is_incomplete = true;
         return true;
@@ -220,6 +222,7 @@ static bool hang_add(struct search *s, const struct store_process *p, bool may_r
         return true;
 
     h->is_awaited = is_awaited(s, p, is_reporter);
+    h->is_stuck = p == s->stuck;
     bool is_final = (is_reporter && s->is_asleep) || (h->waits.is_all_blocked && s->has_hung && h->is_awaited);
     deadlock_find(&h->deadlock, &h->waits, h->waits.time, is_final);
     s->all->count++;
@@ -390,6 +393,29 @@ static bool is_unexplained(const struct search *s)
     return has_nodes && c->kind == CONCLUSION_CHECK && !cause_rule(c->model, true);
 }
 
+/* A process that failed sooner can have no long wait. */
+static bool has_run_long(const struct search *s)
+{
+    const struct store_process *p =
+        s->item ? store_process_find(s->run->process, s->run->processes, s->item->process) : NULL;
+    return p && s->c->kind == CONCLUSION_CHECK && p->start + STALL_SHORTEST <= p->end;
+}
+
+/* Without Raft, only the reporter's own calls show that it had waited: it did no input or output for a long time. */
+static bool was_quiet(const struct search *s)
+{
+    if (s->c->model->nodes || !has_run_long(s) || !store_has(s->run->store, STORE_STREAMS))
+        return false;
+
+    struct trace_event event;
+    uint64_t last = 0;
+    struct stream *st = stream_open(s->run->store, s->item->process, NULL);
+    while (st && stream_next(st, &event, NULL) == 1 && event.time + REPORT_MOST < s->time)
+        last = flow_wants(event.code) ? event.time : last;
+    stream_close(st);
+    return last + STALL_SHORTEST <= s->time;
+}
+
 /* A test may wait for ever for something that a fault has prevented, or end while it holds a lock. */
 static bool inside_deadlock_counts(const struct deadlock *d)
 {
@@ -424,8 +450,16 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     bool is_failed_test = s.item && *s.item->test && c->kind == CONCLUSION_CHECK;
     s.wants_reporter = is_hang || (wanted & CONCLUSION_SOURCE && is_failed_test);
     s.wants_nodes = wanted & (CONCLUSION_SOURCE | CONCLUSION_WAITS) && is_unexplained(&s);
+    const struct stall_span span = stall_span_find(&c->verdict);
+    const bool is_shown = wanted & (CONCLUSION_SOURCE | CONCLUSION_WAITS);
+    const bool has_other_cause = span.stall && !stall_may_be_deadlock(span.stall);
+    s.shows_stall = is_shown && span.kind >= SPAN_BEHIND && !has_other_cause;
+    s.wants_reporter |= s.shows_stall || (wanted & CONCLUSION_SOURCE && has_run_long(&s));
+    s.wants_nodes |= s.shows_stall;
     if (c->verdict.promise) { /* It keeps its name. Only a node that stopped working can have waits that matter. */
-        s.wants_nodes = s.wants_nodes && s.stall;
+        const bool has_lost_value = *c->failure.workload.broken->line.data;
+        const bool is_active = c->model->nodes && !span.kind;
+        s.wants_nodes = is_shown && (s.stall || (!has_lost_value && !is_active && !has_other_cause));
         s.wants_reporter = is_hang = false;
     }
     /* A violation elsewhere does not explain the hang, but it still gives the run its fingerprint. */
@@ -438,7 +472,10 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     struct hangs *all = s.all = c->verdict.hangs = xcalloc(1, sizeof *all);
     all->item = xcalloc(run->processes + 1, sizeof *all->item);
     all->is_cut_off = s.has_hung || s.is_asleep || (s.item && failure_is_go_timeout(s.item));
-    s.time = moment_of(&s);
+    all->time = s.time = moment_of(&s);
+    all->from = span.kind ? span.from : 0;
+    const bool has_waited = s.is_timeout || c->moment.wait == MOMENT_WAIT_YES || (is_shown && was_quiet(&s));
+    all->is_stall = has_waited || span.kind >= SPAN_BEHIND || c->verdict.promise;
     s.stuck = wanted & CONCLUSION_SOURCE ? stuck_process(&c->verdict) : NULL;
     if (!hangs_collect(&s, e))
         return false;
@@ -499,5 +536,6 @@ void hangs_free(struct hangs *all)
         free(h->waiting.item);
     }
     free(all->item);
+    free(all->stalled);
     free(all);
 }

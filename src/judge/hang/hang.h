@@ -44,6 +44,22 @@ struct hang {
     struct waiter_list leaked, waiting; /* without the members of the deadlock */
     bool is_repeat;                     /* It has the same deadlock as the process that is shown first. */
     bool is_awaited; /* The command waited for it, so all its waits matter. Of others, only long waits for locks do. */
+    bool is_stuck;   /* It holds the one node that made no progress. */
+};
+
+/* A later rank says more about a stall. */
+enum stalled_rank {
+    STALLED_NOT,
+    STALLED_IDLE,      /* It began with the stall, and waits for input; or it ran when a timeout ended the test. */
+    STALLED_SINCE,     /* It began with the stall, at a place where no other thread waits. */
+    STALLED_PRINCIPAL, /* the test, or the main thread of a node that made no progress */
+    STALLED_BLOCKED,   /* It has waited long for a lock or a receiver. */
+};
+
+struct stalled_wait {
+    const struct hang *hang;
+    const struct waiter *waiter;
+    enum stalled_rank rank;
 };
 
 struct hang_waiter {
@@ -61,7 +77,10 @@ struct hangs {
     bool is_cut_off;               /* The test did not end: a time limit ended it, or nothing could run. */
     bool is_incomplete;            /* Another replay may find more, and with it another fingerprint. */
     struct hang_waiter leaked;     /* the first goroutine with a stack that a leak check found */
-    struct hang_waiter waiting;    /* the first other waiter with a stack */
+    bool is_stall;                 /* Progress had ended, or the test had waited in vain. */
+    uint64_t from, time;           /* ns: the end of progress, or 0 if it is not known; the moment that is shown */
+    struct stalled_wait *stalled;  /* the most telling first */
+    size_t stalleds;
 };
 
 /* Sets c->verdict.hangs if the run hung, after conclusion_judge. It replays processes unless the run has the results.
@@ -80,15 +99,20 @@ void deadlock_find(struct deadlock *d, const struct waits *w, uint64_t time, boo
 bool waiter_has_waited_long(const struct waiter *w, uint64_t time);
 /* Whether it has waited for long, and those who could wake it are gone. */
 bool waiter_is_forsaken(const struct waiter *w, uint64_t time);
-const struct waiter *waiter_lock_holder(const struct hang *h, const struct waiter *w); /* may be NULL */
 /* A Java thread waits for a lock whose holder waits for none. A dump does not say for how long. `w` may be NULL. */
 bool waiter_heads_lock_queue(const struct hang *h, const struct waiter *w);
 const struct waiter *waiter_find(const struct waits *w, uint64_t id);
 /* The link by which a member waits for the next one, or for a holder that has ended. NULL if there is none. */
 const struct wait_link *deadlock_link(const struct deadlock *d, size_t member);
 
+/* stalled.c */
+void stalled_waits_find(struct hangs *all);
+enum stalled_rank stalled_wait_rank(const struct hangs *all, const struct waiter *w);
+bool waiter_runs_test(const struct waiter *w);
+
 /* waiters.c: fills in the lists of waiters, and the events of the deadlocks. */
 void hangs_order(struct hangs *all);
+bool waiter_is_of_harness(const struct waiter *w);
 const char *wait_kind_id(enum wait_kind kind);                 /* in JSON and in fingerprints */
 size_t waiter_own_frame(const struct waiter *w);               /* the first in the user's code, or else 0 */
 void hang_title(const struct hang *h, char *out, size_t size); /* "deadlock in append and snapshot" */

@@ -5,9 +5,8 @@
 #include "hang/hang.h"
 #include "util/alloc.h"
 #include "verdict/verdict.h"
-#include "waits/java_dump.h"
 
-#define RANK_HIGHEST (WAIT_KINDS + 3)
+#define RANK_HIGHEST (WAIT_KINDS + 4)
 
 const char *wait_kind_id(enum wait_kind kind)
 {
@@ -32,8 +31,9 @@ const char *wait_kind_id(enum wait_kind kind)
 void hang_title(const struct hang *h, char *out, size_t size)
 {
     const struct deadlock *d = &h->deadlock;
-    const struct function_name name[] = {verdict_function_name(&d->member[0]->frame[0]),
-                                         verdict_function_name(&d->member[d->members > 1]->frame[0])};
+    const struct waiter *a = d->member[0], *b = d->member[d->members > 1];
+    const struct function_name name[] = {verdict_function_name(&a->frame[frames_skip_system(a->frame, a->frames)]),
+                                         verdict_function_name(&b->frame[frames_skip_system(b->frame, b->frames)])};
     const bool is_reversed = strcmp(name[0].text, name[1].text) > 0;
     const char *first = name[is_reversed].text;
     const char *second = name[!is_reversed].text;
@@ -65,7 +65,7 @@ static bool is_deadlocked(const struct hang *h, const struct waiter *w)
     return false;
 }
 
-const struct waiter *waiter_lock_holder(const struct hang *h, const struct waiter *w)
+static const struct waiter *waiter_lock_holder(const struct hang *h, const struct waiter *w)
 {
     for (size_t i = 0; w->links && wait_is_for_lock(w->kind) && i < h->waits.waiters; i++) {
         if (h->waits.waiter[i].id == w->link->who)
@@ -80,24 +80,28 @@ bool waiter_heads_lock_queue(const struct hang *h, const struct waiter *w)
     return holder && !waiter_lock_holder(h, holder);
 }
 
+bool waiter_is_of_harness(const struct waiter *w)
+{
+    return strstr(w->frame->file, "library/test/src/") && replay_frame_is_library(w->frame);
+}
+
 /* Higher is shown first, and 0 is not shown. */
 static unsigned rank_of(const struct hangs *all, const struct hang *h, const struct waiter *w)
 {
-    const bool is_rust_harness = strstr(w->frame[0].file, "library/test/src/") && replay_frame_is_library(w->frame);
-    if (is_deadlocked(h, w) || w->is_leaked || is_rust_harness || w->test == TEST_AWAITS_OTHERS ||
+    if (is_deadlocked(h, w) || w->is_leaked || waiter_is_of_harness(w) || w->test == TEST_AWAITS_OTHERS ||
         (all->forsaken && waiter_is_forsaken(w, h->waits.time)))
         return 0;
-    if (wait_is_for_lock(w->kind) &&
-        (h->deadlock.kind || waiter_heads_lock_queue(h, w) || waiter_has_waited_long(w, h->waits.time)))
+    const enum stalled_rank stalled = stalled_wait_rank(all, w);
+    const bool is_held_up = h->deadlock.kind || waiter_has_waited_long(w, h->waits.time);
+    if (stalled == STALLED_BLOCKED || (wait_is_for_lock(w->kind) && is_held_up))
         return RANK_HIGHEST;
     for (size_t i = 0; i < h->waits.waiters; i++)
         if (is_blocked_by(h, &h->waits.waiter[i], w))
-            return WAIT_KINDS + 2;
-    if (h->is_awaited && (w->unit == UNIT_BLOCK_ON || w->test == TEST_RUNS))
+            return WAIT_KINDS + 3;
+    if (stalled == STALLED_PRINCIPAL || (h->is_awaited && waiter_runs_test(w)))
+        return WAIT_KINDS + 2;
+    if (stalled)
         return WAIT_KINDS + 1;
-    for (size_t i = 0; i < w->frames && h->is_awaited; i++)
-        if (strstr(w->frame[i].function, ".Test") || java_is_test(&w->frame[i]))
-            return WAIT_KINDS + 1;
     return h->is_awaited && w->frames ? 1 + w->kind : 0;
 }
 
@@ -152,6 +156,7 @@ static void first_keep(struct hang_waiter *first, const struct hang *h, const st
 
 void hangs_order(struct hangs *all)
 {
+    stalled_waits_find(all);
     for (struct hang *h = all->item; h < all->item + all->count; h++) {
         h->is_repeat = is_repeat(all, h);
         deadlock_event_set(h);
@@ -160,7 +165,6 @@ void hangs_order(struct hangs *all)
             waiting_list(all, h);
         if (h->waits.is_leak)
             first_keep(&all->leaked, h, &h->leaked);
-        first_keep(&all->waiting, h, &h->waiting);
     }
 }
 

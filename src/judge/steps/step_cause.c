@@ -1,5 +1,6 @@
 #include "steps/step_cause.h"
 
+#include "util/map.h"
 #include "util/text.h"
 
 /* A message that leaves later than this may come from a timer: libraries send heartbeats every 50 ms or more. */
@@ -23,6 +24,13 @@ bool step_is_answer(const struct step_message *request, enum raft_type type, uin
 bool step_is_heartbeat(const struct step_message *m)
 {
     return m->commit_only || (!m->entries && text_is(m->name, "Heartbeat"));
+}
+
+uint64_t step_message_shape(const struct step_message *m)
+{
+    const uint64_t name = m->type >= RAFT_OTHER ? map_text_key(m->name) : 0;
+    const uint64_t part[] = {m->type, name, m->success, m->commit_only, m->entries != 0};
+    return map_key(part, sizeof part);
 }
 
 bool step_is_soon(const struct raft_step *step, const struct raft_fact *f)

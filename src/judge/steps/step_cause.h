@@ -12,5 +12,7 @@ bool step_may_cause(const struct raft_step *step, const struct raft_fact *f, uns
                     const struct step_state *now);
 /* A probe file's Heartbeat has a result of its own kind, also if it names the previous entry. */
 bool step_is_heartbeat(const struct step_message *m);
+/* Equal for messages that differ only in their numbers and their peer. */
+uint64_t step_message_shape(const struct step_message *m);
 
 #endif

@@ -43,7 +43,7 @@ const char *step_node_name(const struct step_names *n, int node)
     return short_names_of(&n->model->short_names, n->model->node[node].name);
 }
 
-static int node_with_id(const struct step_names *n, int node, const char *id)
+int step_id_node(const struct step_names *n, int node, const char *id)
 {
     if ((size_t)node >= n->model->nodes)
         return -1;
@@ -57,14 +57,14 @@ static int node_with_id(const struct step_names *n, int node, const char *id)
 
 const char *step_id_name(const struct step_names *n, int node, const char *id)
 {
-    const int named = node_with_id(n, node, id);
+    const int named = step_id_node(n, node, id);
     return named < 0 ? id : step_node_name(n, named);
 }
 
 int step_peer_node(const struct step_names *n, const struct raft_step *step, const struct step_message *m)
 {
     const bool is_with_sender = m == &step->received || step_is_answer(&step->received, m->type, m->term, m->peer);
-    return is_with_sender && step->sender >= 0 ? step->sender : node_with_id(n, step->node, m->peer);
+    return is_with_sender && step->sender >= 0 ? step->sender : step_id_node(n, step->node, m->peer);
 }
 
 const char *step_peer_name(const struct step_names *n, const struct raft_step *step, const struct step_message *m)
@@ -94,6 +94,8 @@ const char *step_name(const struct step_names *n, int node, const struct step_at
 const char *step_role_text(const struct step_state *state)
 {
     const bool is_passive = state->is_non_voter && state->role == RAFT_VIEW_IS_FOLLOWER;
+    if (state->is_pre_candidate)
+        return "pre-candidate";
     return step_role_names[is_passive ? DRD_LEARNER : state->role];
 }
 

@@ -19,7 +19,8 @@ const char *step_node_name(const struct step_names *n, int node); /* the short n
 /* The node at the other end of a step's message, or -1. */
 int step_peer_node(const struct step_names *n, const struct raft_step *step, const struct step_message *m);
 const char *step_peer_name(const struct step_names *n, const struct raft_step *step, const struct step_message *m);
-/* The name of the node with this id in the cluster of `node`, or else the id. */
+int step_id_node(const struct step_names *n, int node, const char *id); /* in the cluster of `node`; or -1 */
+/* The name of that node, or else the id. */
 const char *step_id_name(const struct step_names *n, int node, const char *id);
 /* "n3@412.17". Every command that takes an event accepts it. */
 const char *step_name(const struct step_names *n, int node, const struct step_at *at, char out[STEP_NAME_SIZE]);

@@ -1,13 +1,15 @@
 #include "verdict/last_exchange.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "raft/stall.h"
+#include "steps/step_cause.h"
 #include "util/alloc.h"
+#include "util/map.h"
 #include "util/text.h"
 
-#define PEERS_MOST 64
-#define TRIES_LEAST 3 /* One request may be on its way, and a second may repair a loss. */
+#define EXCHANGES_MOST 256
 
 bool step_message_is_about_log(const struct step_message *m)
 {
@@ -16,79 +18,114 @@ bool step_message_is_about_log(const struct step_message *m)
     return m->type == RAFT_INSTALL_SNAPSHOT;
 }
 
-/* RAFT_NONE if the message is no request. */
-static enum raft_type reply_type(const struct step_message *m)
+bool last_exchange_is_heartbeat(const struct last_exchange *x)
 {
-    switch (m->type) {
-    case RAFT_REQUEST_VOTE: return RAFT_REQUEST_VOTE_RESULT;
-    case RAFT_APPEND_ENTRIES: return RAFT_APPEND_ENTRIES_RESULT;
-    case RAFT_INSTALL_SNAPSHOT: return RAFT_INSTALL_SNAPSHOT_RESULT;
-    default: return RAFT_NONE;
-    }
+    return x->request.type == RAFT_APPEND_ENTRIES && !x->request.entries;
 }
 
-static struct last_exchange *exchange_find(const struct last_exchanges *all, const char *peer)
+static bool is_request(const struct step_message *m)
 {
-    for (size_t i = 0; i < all->count; i++) {
-        if (text_is(all->item[i].request.peer, peer))
-            return &all->item[i];
+    return m->type == RAFT_REQUEST_VOTE || m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT;
+}
+
+/* Some leaders send heartbeats without an index beside empty AppendEntries. */
+static uint64_t shape_of(const struct step_message *m)
+{
+    return map_pair_key(step_message_shape(m), step_message_is_about_log(m) + 2 * m->pre_vote);
+}
+
+static struct last_exchange *exchange_find(const struct last_exchanges *all, const char *peer, uint64_t shape)
+{
+    for (struct last_exchange *x = all->item; x < all->item + all->count; x++) {
+        if (x->shape == shape && text_is(x->request.peer, peer))
+            return x;
     }
     return NULL;
 }
 
-static bool is_heartbeat(const struct step_message *m)
+static void series_add(struct exchange_series *series, const struct step_message *m)
 {
-    return m->type == RAFT_APPEND_ENTRIES && !m->entries;
-}
-
-/* A candidate's term rises with each attempt, and a leader's log may grow. */
-static bool is_same_request(const struct step_message *a, const struct step_message *b)
-{
-    return a->type == b->type && (a->type != RAFT_APPEND_ENTRIES || a->prev_index == b->prev_index);
+    if (series->count++ == 0)
+        series->first = m->at;
 }
 
 static void request_see(struct last_exchanges *all, const struct step_message *m)
 {
-    struct last_exchange *x = exchange_find(all, m->peer);
-    if (!x && all->count == PEERS_MOST)
+    const uint64_t shape = shape_of(m);
+    struct last_exchange *x = exchange_find(all, m->peer, shape);
+    if (!x && all->count == EXCHANGES_MOST)
         return;
     if (!x) {
         x = ARRAY_ADD(all->item, all->count);
-        *x = (struct last_exchange){0};
+        *x = (struct last_exchange){.shape = shape, .request = *m};
     }
-    x->sent = m->at.time;
-    if (x->unanswered == 0)
-        x->first_unanswered = m->at.time;
-    x->unanswered++;
-
-    const bool is_pending = x->attempts && step_message_is_about_log(&x->request);
-    const bool says_less = !is_heartbeat(&x->request) || !step_message_is_about_log(m);
-    if (is_pending && is_heartbeat(m) && says_less)
-        return;
-    if (!x->attempts || !is_same_request(&x->request, m)) {
-        x->attempts = 0;
-        x->first_attempt = m->at.time;
-    }
+    const struct step_message *before = &x->request;
+    x->is_varied |= m->term != before->term || m->prev_index != before->prev_index || m->entries != before->entries;
     x->request = *m;
-    x->attempts++;
+    series_add(&x->sent, m);
+    series_add(&x->unanswered, m);
 }
 
-static void receipt_see(struct last_exchanges *all, const struct step_message *m)
+void last_exchanges_see_read(struct last_exchanges *all, const char *peer, const struct step_message *request)
 {
-    struct last_exchange *x = exchange_find(all, m->peer);
+    struct last_exchange *x = is_request(request) ? exchange_find(all, peer, shape_of(request)) : NULL;
+    if (x)
+        x->read = request->at.order;
+}
+
+/* A reply names no request, so it counts for the latest one that it fits. NULL: there is none. */
+static struct last_exchange *exchange_of_reply(const struct last_exchanges *all, const char *peer,
+                                               const struct step_message *reply)
+{
+    struct last_exchange *best = NULL;
+    for (struct last_exchange *x = all->item; x < all->item + all->count; x++) {
+        if (!step_is_answer(&x->request, reply->type, reply->term, peer))
+            continue;
+        const bool is_read_later = best && x->read > best->read;
+        const bool is_sent_later = best && x->read == best->read && x->request.at.order > best->request.at.order;
+        if (!best || is_read_later || is_sent_later)
+            best = x;
+    }
+    return best;
+}
+
+void last_exchanges_see_reply(struct last_exchanges *all, const char *peer, const struct step_message *reply,
+                              uint64_t log)
+{
+    struct last_exchange *x = exchange_of_reply(all, peer, reply);
     if (!x)
         return;
-    x->unanswered = 0;
 
-    /* Some Rafts acknowledge a snapshot as they acknowledge entries. */
-    const bool is_ack = m->type == RAFT_APPEND_ENTRIES_RESULT && m->success;
-    const bool is_for_earlier = is_ack && m->match < x->request.prev_index + x->request.entries;
-    const bool is_reply = is_ack || m->type == reply_type(&x->request);
-    if (!is_reply || (is_for_earlier && !m->match))
-        return;
-    x->reply = *m;
-    if (m->success && !is_for_earlier)
-        x->attempts = 0;
+    if (log != x->peer_log && x->request.type != RAFT_REQUEST_VOTE) {
+        x->sent = (struct exchange_series){1, x->request.at};
+        x->accepted = x->refused = (struct exchange_series){0};
+        x->is_varied = false;
+    }
+    x->peer_log = log;
+    x->reply = *reply;
+    x->reply.success |= reply->type == RAFT_OTHER; /* The answer to a heartbeat has no flag. */
+    x->unanswered.count = 0;
+    x->unheard++;
+    if (x->accepted.count + x->refused.count < x->sent.count)
+        series_add(x->reply.success ? &x->accepted : &x->refused, reply);
+}
+
+static void receipt_see(struct last_exchanges *all, const struct raft_step *step)
+{
+    const struct step_message *m = &step->received;
+    if (step->sender < 0) /* The peer's own steps are not seen. */
+        last_exchanges_see_reply(all, m->peer, m, m->success ? m->match : 0);
+
+    for (struct last_exchange *x = all->item; x < all->item + all->count; x++) {
+        if (!text_is(x->request.peer, m->peer))
+            continue;
+        x->heard = m->at.order;
+        x->unheard = 0;
+        /* A follower may acknowledge entries late, after it has read a heartbeat. Some never answer a heartbeat. */
+        const bool covers = m->success && x->request.entries && m->match >= x->request.prev_index + x->request.entries;
+        if (covers || last_exchange_is_heartbeat(x))
+            x->unanswered.count = 0;
+    }
 }
 
 /* The requests of a node are void when it restarts, wins or loses its office, or follows a leader. */
@@ -104,13 +141,13 @@ void last_exchanges_see(struct last_exchanges *all, const struct raft_step *step
 {
     if (ends_exchanges(step))
         last_exchanges_fini(all);
-    if (step->kind == STEP_MESSAGE)
-        receipt_see(all, &step->received);
+    if (step->kind == STEP_MESSAGE && *step->received.peer)
+        receipt_see(all, step);
 
     const bool leads = step->after.role == RAFT_VIEW_IS_LEADER;
     for (const struct step_message *m = step->sent; m < step->sent + step->sents; m++) {
         const bool fits_role = leads != (m->type == RAFT_REQUEST_VOTE); /* A request may have waited in a queue. */
-        if (reply_type(m) && *m->peer && fits_role)
+        if (is_request(m) && *m->peer && fits_role)
             request_see(all, m);
     }
 }
@@ -122,20 +159,26 @@ void last_exchanges_fini(struct last_exchanges *all)
 }
 
 /* A burst of requests is on its way only briefly. But a test that ticks its nodes by hand takes no time. */
-static bool has_lasted(uint64_t tries, uint64_t first, uint64_t time)
+static bool has_lasted(const struct exchange_series *s, uint64_t time)
 {
-    return tries >= STALL_ROUNDS || (tries >= TRIES_LEAST && first + STALL_BRIEF <= time);
+    return s->count >= STALL_ROUNDS || (s->count >= EXCHANGE_TRIES && s->first.time + STALL_BRIEF <= time);
 }
 
-enum exchange_state last_exchange_state(const struct last_exchange *x, uint64_t time)
+enum exchange_state last_exchange_state(const struct last_exchange *x, uint64_t appended, uint64_t time)
 {
-    if (has_lasted(x->unanswered, x->first_unanswered, time))
+    assert(x->sent.count >= x->accepted.count + x->refused.count);
+    const bool is_vote = x->request.type == RAFT_REQUEST_VOTE;
+    const bool is_outdated = !is_vote && appended > x->request.at.order && x->heard > x->request.at.order;
+    if (is_outdated)
+        return EXCHANGE_WORKS;
+    if (has_lasted(&x->unanswered, time))
         return EXCHANGE_UNANSWERED;
 
-    const bool is_refused = x->reply.type && !x->reply.success;
-    const bool needs_success = is_refused || !is_heartbeat(&x->request);
-    if (needs_success && has_lasted(x->attempts, x->first_attempt, time))
+    const bool repeats_success = !last_exchange_is_heartbeat(x) && has_lasted(&x->accepted, time);
+    const bool repeats_refusal = !x->reply.success && has_lasted(&x->refused, time);
+    if (repeats_success || repeats_refusal || x->unheard >= STALL_ROUNDS || (is_vote && has_lasted(&x->sent, time)))
         return EXCHANGE_REPEATS;
-    const uint64_t tried = needs_success && x->attempts ? x->request.at.time : x->sent;
-    return tried + STALL_SHORTEST <= time ? EXCHANGE_ABANDONED : EXCHANGE_WORKS;
+
+    const bool is_open = is_vote || x->unanswered.count || (x->reply.type && !x->reply.success);
+    return is_open && x->request.at.time + STALL_SHORTEST <= time ? EXCHANGE_ABANDONED : EXCHANGE_WORKS;
 }

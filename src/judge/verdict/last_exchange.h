@@ -1,18 +1,27 @@
-/* What a node last asked of each peer, and what came back. A leader asks with AppendEntries and InstallSnapshot, and a
- * candidate with RequestVote. */
+/* What a node keeps asking of each peer, and what the peer does about it. Requests of one shape fold, as in `drd log`,
+ * until the peer's log moves or the node's role changes. */
 #ifndef DRD_VERDICT_LAST_EXCHANGE_H
 #define DRD_VERDICT_LAST_EXCHANGE_H
 
 #include "steps/steps.h"
 
+#define EXCHANGE_TRIES 3 /* One request may be on its way, and a second may repair a loss. */
+
+struct exchange_series {
+    uint64_t count;
+    struct step_at first;
+};
+
 struct last_exchange {
-    struct step_message request; /* the latest; a heartbeat does not replace one that has not succeeded */
-    struct step_message reply;   /* the latest to such a request; RAFT_NONE: there was none */
-    uint64_t attempts;           /* of that request, since it was new or last succeeded */
-    uint64_t first_attempt;      /* ns */
-    uint64_t sent;               /* ns: the latest request, also a heartbeat */
-    uint64_t unanswered;         /* requests since the latest message of the peer */
-    uint64_t first_unanswered;   /* ns */
+    uint64_t shape;
+    struct step_message request, reply; /* the latest; the reply's type is RAFT_NONE if there was none */
+    struct exchange_series sent, accepted, refused;
+    struct exchange_series unanswered; /* requests since the latest reply */
+    bool is_varied;                    /* The requests had different terms or indexes. */
+    uint64_t read;                     /* the order at which the peer last read such a request */
+    uint64_t heard;                    /* the order at which the node last read any message of the peer */
+    uint64_t unheard;                  /* replies since then */
+    uint64_t peer_log;                 /* stands for the peer's log at the latest reply */
 };
 
 /* It begins as {0}. */
@@ -23,14 +32,22 @@ struct last_exchanges {
 
 enum exchange_state {
     EXCHANGE_WORKS,
-    EXCHANGE_UNANSWERED, /* The peer has gone silent. */
-    EXCHANGE_ABANDONED,  /* The node itself has, or it sends only heartbeats after a request that did not succeed. */
+    EXCHANGE_UNANSWERED,
+    EXCHANGE_ABANDONED, /* The request did not succeed, and the node has not sent it again for a long time. */
     EXCHANGE_REPEATS,
 };
 
 void last_exchanges_see(struct last_exchanges *all, const struct raft_step *step); /* each step of the node */
+/* A step of the peer with this id, which read a request of the node or sent it a reply. `log` changes with the end of
+ * the peer's log. */
+void last_exchanges_see_read(struct last_exchanges *all, const char *peer, const struct step_message *request);
+void last_exchanges_see_reply(struct last_exchanges *all, const char *peer, const struct step_message *reply,
+                              uint64_t log);
 void last_exchanges_fini(struct last_exchanges *all);
-enum exchange_state last_exchange_state(const struct last_exchange *x, uint64_t time);
+
+/* `appended` is the order of the last step that moved the peer's log. */
+enum exchange_state last_exchange_state(const struct last_exchange *x, uint64_t appended, uint64_t time);
+bool last_exchange_is_heartbeat(const struct last_exchange *x);
 
 bool step_message_is_about_log(const struct step_message *m); /* a request that names an index */
 

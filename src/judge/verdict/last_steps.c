@@ -7,6 +7,7 @@
 
 #include "raft/rule.h"
 #include "raft/stall.h"
+#include "steps/step_words.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -218,6 +219,27 @@ static void refusals_count(struct node_steps *n, const struct raft_step *step)
         n->refusals = 0;
 }
 
+static bool is_progress(const struct raft_step *step)
+{
+    const unsigned moves = STEP_CHANGE(RAFT_VIEW_LEADER) | STEP_CHANGE(RAFT_VIEW_APPEND) |
+                           STEP_CHANGE(RAFT_VIEW_COMMIT) | STEP_CHANGE(RAFT_VIEW_SNAPSHOT);
+    return step->kind == STEP_START || step->kind == STEP_STOP || (step->changes & moves);
+}
+
+/* The exchanges of other nodes note what this step did with their requests. */
+static void askers_inform(const struct last_steps *all, const struct raft_step *step)
+{
+    const struct step_names names = {.model = all->model};
+    const char *id = all->model->node[step->node].id;
+    if (last_steps_of(all, step->sender))
+        last_exchanges_see_read(&all->node[step->sender]->exchanges, id, &step->received);
+    for (const struct step_message *m = step->sent; m < step->sent + step->sents; m++) {
+        const int asker = step_peer_node(&names, step, m);
+        if (last_steps_of(all, asker))
+            last_exchanges_see_reply(&all->node[asker]->exchanges, id, m, all->node[step->node]->appended);
+    }
+}
+
 static void step_see(void *context, const struct raft_step *step)
 {
     struct last_steps *all = context;
@@ -235,7 +257,10 @@ static void step_see(void *context, const struct raft_step *step)
     n->end = step->end.order > n->end.order ? step->end : n->end;
     n->sent = step->sents ? MAX(n->sent, step->sent[step->sents - 1].at.order) : n->sent;
     refusals_count(n, step);
+    if (is_progress(step))
+        n->progress = (struct step_progress){step->at, step->kind, step->changes, step->after};
     last_exchanges_see(&n->exchanges, step);
+    askers_inform(all, step);
     follower_see_reply(n, &step->received);
     for (size_t i = 0; i < step->sents; i++)
         follower_see_sent(n, &step->sent[i]);

@@ -34,9 +34,18 @@ struct follower_progress {
     } chance[LAST_STEPS_CHANCES];      /* the oldest first */
 };
 
+/* A step that started or stopped a node, made it the leader, or moved its log. */
+struct step_progress {
+    struct step_at at;
+    enum step_kind kind;
+    unsigned changes;
+    struct step_state after;
+};
+
 struct node_steps {
     struct folded_step kept[RANKS][LAST_STEPS_PER_RANK];
     struct step_state state;
+    struct step_progress progress; /* the latest */
     struct step_at end;         /* of its last step */
     uint64_t appended, applied; /* the order of the last step that moved its log's end, and its applied index */
     uint64_t appended_time;     /* ns */

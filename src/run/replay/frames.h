@@ -36,6 +36,22 @@ static inline bool replay_frame_is_library(const struct replay_frame *f)
     return owner_is_library(program_owner(NULL, f->file, f->function));
 }
 
+static inline bool frame_is_of_system(const struct replay_frame *f)
+{
+    const enum code_owner owner = program_owner(NULL, f->file, f->function);
+    return owner == CODE_SYSTEM || owner == CODE_RUNTIME;
+}
+
+/* The first frame with a line outside the system's and the language's libraries, or else 0. */
+static inline size_t frames_skip_system(const struct replay_frame *frame, size_t frames)
+{
+    for (size_t i = 0; i < frames; i++) {
+        if (frame[i].line && !frame_is_of_system(&frame[i]))
+            return i;
+    }
+    return 0;
+}
+
 /* The number of frames before the first Java method. */
 size_t replay_frames_native(const struct replay_frame *frame, size_t frames);
 

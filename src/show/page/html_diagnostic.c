@@ -71,16 +71,20 @@ static void put_facts(const struct report *r, size_t run, FILE *out)
     if (!d->facts)
         return;
 
-    char *heading = diagnostic_facts_heading(d);
-    fputs("<ul class=\"outcome\">\n<li><strong>", out);
-    html_put(out, heading);
-    fputs("</strong></li>\n", out);
-    free(heading);
+    fputs("<ul class=\"outcome\">\n", out);
+    for (const struct diagnostic_fact *f = d->fact; f < d->fact + d->facts; f++) {
+        char *heading = diagnostic_fact_heading(d, f);
+        if (heading) {
+            fputs("<li><strong>", out);
+            html_put(out, heading);
+            fputs("</strong></li>\n", out);
+        }
+        free(heading);
+        if (f == d->fact && f->kind == FACT_STATE)
+            put_nodes(d, diagnostic_fact_count(d, FACT_STATE), out);
+        if (f->kind == FACT_STATE)
+            continue;
 
-    const size_t nodes = diagnostic_fact_count(d, FACT_STATE);
-    if (nodes)
-        put_nodes(d, nodes, out);
-    for (const struct diagnostic_fact *f = d->fact + nodes; f < d->fact + d->facts; f++) {
         char *suffix = diagnostic_fact_suffix(f);
         fputs("<li><code>", out);
         if (f->kind == FACT_STEP)
@@ -91,7 +95,9 @@ static void put_facts(const struct report *r, size_t run, FILE *out)
         html_put(out, f->text);
         fputs("<strong>", out);
         html_put(out, suffix);
-        fputs("</strong></li>\n", out);
+        fputs(*f->place ? "</strong> <code>" : "</strong>", out);
+        html_put(out, f->place);
+        fputs(*f->place ? "</code></li>\n" : "</li>\n", out);
         free(suffix);
     }
     fputs("</ul>\n", out);

@@ -2,6 +2,8 @@
 
 #include <fnmatch.h>
 
+#include "steps/step_cause.h"
+
 unsigned log_kinds_named(const char *pattern)
 {
     unsigned kinds = fnmatch(pattern, "step", 0) ? 0 : LOG_KIND_STEP;
@@ -51,11 +53,7 @@ unsigned log_kinds_of(const struct raft_step *step)
 
 static uint64_t message_shape(const struct step_message *m)
 {
-    const uint64_t name = m->type >= RAFT_OTHER ? map_text_key(m->name) : 0;
-    const uint64_t part[] = {m->type,         name,
-                             m->success,      m->commit_only,
-                             m->entries != 0, m->type < RAFT_CLIENT_REQUEST ? map_text_key(m->peer) : 0};
-    return map_key(part, sizeof part);
+    return map_pair_key(step_message_shape(m), m->type < RAFT_CLIENT_REQUEST ? map_text_key(m->peer) : 0);
 }
 
 uint64_t log_shape_of(const struct raft_step *step)
