@@ -28,9 +28,11 @@ static void replay_add(struct diagnostic *d, const struct verdict *v, const char
 {
     char event[sizeof d->stop_event * 4];
     const char *stop = *d->stop_event ? d->stop_event : reproduce_event(v);
-    if (*stop)
-        diagnostic_command(d, d->stop_label ? d->stop_label : "stop at the failure", "drd replay %s --until %s --gdb",
-                           run, text_shell_word(stop, event, sizeof event));
+    if (!*stop)
+        return;
+    diagnostic_command(d, d->stop_label ? d->stop_label : "stop at the failure", "drd replay %s --until %s --gdb", run,
+                       text_shell_word(stop, event, sizeof event));
+    d->command[d->commands - 1].is_stop = true;
 }
 
 static bool has_state_lead(const struct verdict *v)

@@ -116,6 +116,7 @@ struct diagnostic_fact {
 struct diagnostic_command {
     char label[32];
     char text[2 * PATH_MAX]; /* quoted for a shell */
+    bool is_stop;            /* It stops a replay in a debugger. */
 };
 
 struct diagnostic {

@@ -122,9 +122,9 @@ static bool last_place_drop(struct diagnostic *d, size_t kept)
 }
 
 /* The sections then have its source. */
-static bool last_place_fold(struct diagnostic *d)
+static bool last_place_fold(struct diagnostic *d, size_t kept)
 {
-    for (size_t i = d->places; i-- > 1;) {
+    for (size_t i = d->places; i-- > kept;) {
         if (d->place[i].is_folded)
             continue;
         d->place[i].is_folded = true;
@@ -170,14 +170,38 @@ static bool fact_drop(struct diagnostic *d, enum diagnostic_need need)
     return true;
 }
 
+/* A debugger shows little at the line where a test gave up. */
+static bool plain_stop_drop(struct diagnostic *d)
+{
+    for (size_t i = 0; i < d->commands && !d->stop_label; i++) {
+        if (!d->command[i].is_stop)
+            continue;
+        memmove(&d->command[i], &d->command[i + 1], (--d->commands - i) * sizeof *d->command);
+        return true;
+    }
+    return false;
+}
+
+/* The facts of a stall are its explanation. The notes beside them mostly say the same in other words. */
+static bool stall_shorten(struct diagnostic *d)
+{
+    return fact_drop(d, NEED_SPARE) || note_drop(d, NOTE_DETAIL, 1) || context_place_drop(d) || tighten(d) ||
+           note_drop(d, NOTE_POSSIBLE, 1) || note_drop(d, NOTE_EVIDENCE, 3) || fact_drop(d, NEED_USEFUL) ||
+           context_line_drop(d) || note_drop(d, NOTE_EVIDENCE, 2) || plain_stop_drop(d) || last_place_fold(d, 1) ||
+           note_drop(d, NOTE_DETAIL, 0) || fact_drop(d, NEED_IMPORTANT) || last_place_fold(d, 0) || note_drop(d, NOTE_EVIDENCE, 1) ||
+           fact_drop(d, NEED_KEY) || note_drop(d, NOTE_POSSIBLE, 0);
+}
+
 /* Facts make way for the failure's own words, and for what DRD knows or suspects about its cause. */
 static bool facts_shorten(struct diagnostic *d)
 {
     if (!d->facts)
         return false;
+    if (*d->since && stall_shorten(d))
+        return true;
     return fact_drop(d, NEED_SPARE) || note_drop(d, NOTE_DETAIL, 1) || context_place_drop(d) || logs_exempt(d) ||
            note_drop(d, NOTE_RULE, 0) || (d->places > 1 && tighten(d)) || fact_drop(d, NEED_USEFUL) ||
-           note_drop(d, NOTE_POSSIBLE, 2) || last_place_fold(d) || context_line_drop(d) ||
+           note_drop(d, NOTE_POSSIBLE, 2) || last_place_fold(d, 1) || context_line_drop(d) ||
            fact_drop(d, NEED_IMPORTANT) || tighten(d) || note_drop(d, NOTE_DETAIL, 0) ||
            note_drop(d, NOTE_EVIDENCE, 3) || fact_drop(d, NEED_KEY) || note_drop(d, NOTE_POSSIBLE, 1) ||
            fact_drop(d, NEED_LAST);

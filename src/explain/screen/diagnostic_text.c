@@ -100,7 +100,8 @@ static void header_print(const struct canvas *c, const struct diagnostic_place *
     char *whole = xasprintf("%s:%u, in %s%s", p->name, p->frame.line, p->function, label);
     const bool has_room = *p->function && column + text_columns(whole) <= c->style.width;
     fprintf(c->out, "%*s--> ", (int)c->gutter - 3, "");
-    rows_print(c, has_room ? whole : place, column, "", 1);
+    const bool needs_function = *p->function && *c->d->since && !p->is_test; /* It says more than the label's end. */
+    rows_print(c, has_room || needs_function ? whole : place, column, "", 1);
     fputc('\n', c->out);
     free(whole);
     free(place);

@@ -52,6 +52,10 @@ void first_answer_describe(struct diagnostic *d, const struct verdict *v)
         why_row_describe(d, row, "this line ran at", false);
     } else if (a->rows && (question != OF_RULE || is_rule_shown) && row->role == WHY_TURNED_AWAY) {
         why_row_describe(d, row, "turned away at this line, last at", false);
+    } else if (a->rows && question == OF_STALL && a->view == WHY_TRAIL) {
+        while (row + 1 < a->row + a->rows && row->role == WHY_PASSED)
+            row++;
+        why_row_describe(d, row, "the message depended on this line, at", false);
     } else if (a->rows && a->view == WHY_TRAIL && has_start) {
         while (row < a->row + a->rows && (row->role == WHY_PASSED || shows_function(d, &row->place)))
             row++;

@@ -87,9 +87,20 @@ static void members_list(struct table *t, const struct raft_cluster *cluster)
 
 /* ---- the table ---- */
 
+/* A follower has exchanges only if it has asked for votes since it last heard from a leader. */
+static struct step_state state_of(const struct member *m)
+{
+    struct step_state state = m->steps->state;
+    const struct last_exchanges *asked = &m->steps->exchanges;
+    for (size_t i = 0; i < asked->count && state.role == RAFT_VIEW_IS_FOLLOWER; i++)
+        state.is_pre_candidate |= asked->item[i].request.pre_vote && asked->item[i].request.term > state.term;
+    state.is_stopped = m->is_down;
+    return state;
+}
+
 static void cells_fill(const struct table *t, const struct member *m, char cell[NODE_COLUMNS][DIAGNOSTIC_CELL])
 {
-    const struct step_state *s = &m->steps->state;
+    const struct step_state state = state_of(m), *s = &state;
     for (size_t i = 0; i < NODE_COLUMNS; i++)
         text_copy(UNSEEN, cell[i], DIAGNOSTIC_CELL);
 
@@ -135,8 +146,7 @@ static void row_describe(const struct table *t, const struct member *m)
     }
 
     char text[STEP_TEXT_SIZE];
-    struct step_state state = m->steps->state;
-    state.is_stopped = m->is_down;
+    const struct step_state state = state_of(m);
     struct diagnostic_fact *f =
         diagnostic_fact(d, FACT_STATE, row_need(t, m), m->name, "%s", step_state_text(&state, text));
     cells_fill(t, m, f->cell);

@@ -43,21 +43,44 @@ static size_t title_reason(const struct reasons *all, size_t first)
     return SIZE_MAX;
 }
 
+/* Raft demands these refusals, so they cause nothing. */
+static bool is_lawful(const struct reason *r)
+{
+    return r->kind == REASON_REFUSED_TERM || r->kind == REASON_REFUSED_LOG || r->kind == REASON_REFUSED_VOTED;
+}
+
+/* A full screen loses its last notes first. */
+enum line_rank { LINE_OF_EVIDENCE, LINE_OF_FACT, LINE_OF_CORRECT_BEHAVIOUR, LINE_RANKS };
+
+static enum line_rank line_rank_of(const struct reason *r)
+{
+    if (is_evidence(r) || is_arithmetic(r))
+        return LINE_OF_EVIDENCE;
+    return is_lawful(r) ? LINE_OF_CORRECT_BEHAVIOUR : LINE_OF_FACT;
+}
+
 size_t reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,
                         enum claim_evidence evidence)
 {
     assert(evidence != CLAIM_POSSIBLE);
     struct reasons renamed;
-    size_t count = 0;
-    size_t title = SIZE_MAX;
+    struct reason_line first = {0};
     verdict_short_reasons(v, all, &renamed);
-    for (struct reason_line line = {0}; reasons_next_line(&renamed, &line); count++) {
-        if (!count)
-            title = title_reason(&renamed, line.first);
-        if (line.first == title)
-            diagnostic_title(d, evidence, "%s", line.text);
-        else if (count < REASONS_MOST)
-            diagnostic_note(d, NOTE_EVIDENCE, "%s", line.text);
+    const bool has_line = reasons_next_line(&renamed, &first);
+    const bool is_clue = v->clues && all == &v->clues->section[CLUE_CAUSE]; /* A clue is a cause only with evidence. */
+    const size_t title = is_clue || !has_line ? first.first : title_reason(&renamed, first.first);
+
+    size_t count = 0;
+    for (enum line_rank rank = 0; rank < LINE_RANKS; rank++) {
+        for (struct reason_line line = {0}; reasons_next_line(&renamed, &line);) {
+            if (line_rank_of(&renamed.item[line.first]) != rank)
+                continue;
+            if (line.first == title)
+                diagnostic_title(d, evidence, "%s", line.text);
+            else if (count < REASONS_MOST)
+                diagnostic_note(d, NOTE_EVIDENCE, "%s", line.text);
+            count++;
+        }
     }
     reasons_fini(&renamed);
     d->names_nodes |= count > 0;

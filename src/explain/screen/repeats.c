@@ -39,17 +39,13 @@ static const struct store_process *process_of(const struct verdict *v, uint32_t 
     return number ? store_process_find(v->process, v->processes, number) : NULL;
 }
 
-/* A stall of one member involves only its own traffic. Beside named nodes, a client that polls shows nothing. */
-static bool is_involved(const struct verdict *v, const struct stall_span *span, const struct flow_repeat *r)
+/* Beside named nodes, a client that polls shows nothing. */
+static bool is_party(const struct verdict *v, uint32_t process)
 {
-    const struct store_process *member = span->member >= 0 ? stuck_process(v) : NULL;
-    if (member)
-        return r->first.process == member->number || r->receiver == member->number;
-
     bool has_names = false;
     for (size_t i = 0; i < v->processes; i++)
         has_names |= v->process[i].number && !store_process_is_helper(&v->process[i]);
-    const struct store_process *sender = process_of(v, r->first.process);
+    const struct store_process *sender = process_of(v, process);
     return sender && !(has_names && store_process_is_helper(sender));
 }
 
@@ -81,13 +77,17 @@ static void repeats_of_bytes(struct repeats *out, const struct verdict *v, struc
     const uint64_t to = span.kind ? span.to : v->hangs->time;
     struct flow_repeats all = flow_repeats_read(store, span.kind ? span.from : 0, to);
     qsort(all.item, all.count, sizeof *all.item, most_frequent_first);
-    for (const struct flow_repeat *r = all.item; r < all.item + all.count && r->count >= STALL_ROUNDS; r++) {
-        if (!is_involved(v, &span, r))
-            continue;
-        if (out->rows < BYTE_ROWS)
-            bytes_add(out, v, r);
-        else
-            out->left_out++;
+    const struct store_process *member = span.member >= 0 ? stuck_process(v) : NULL;
+    for (int is_of_member = 1; is_of_member >= 0; is_of_member--) {
+        for (const struct flow_repeat *r = all.item; r < all.item + all.count && r->count >= STALL_ROUNDS; r++) {
+            const bool has_member = member && (r->first.process == member->number || r->receiver == member->number);
+            if (has_member != is_of_member || !is_party(v, r->first.process))
+                continue;
+            if (out->rows < BYTE_ROWS)
+                bytes_add(out, v, r);
+            else
+                out->left_out++;
+        }
     }
     out->from = out->rows && !span.kind ? all.from : 0;
     free(all.item);
@@ -116,6 +116,8 @@ static void frames_read(struct repeat_row *row, const struct conclusion_run *run
         if (frame[i].line && !frame_is_of_system(&frame[i]))
             row->frame[row->frames++] = frame[i];
     }
+    if (row->frames == 1 && !frame->line) /* That line only entered the event loop of a library without lines. */
+        row->frames = 0;
 }
 
 void repeats_read(struct explanation *x, const struct conclusion_run *run, bool may_replay)

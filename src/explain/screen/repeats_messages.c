@@ -138,9 +138,11 @@ static void replies_put(const struct choice *c, const struct pair *p, FILE *out)
     const struct last_exchange *x = p->exchange;
     const bool is_vote = x->request.type == RAFT_REQUEST_VOTE;
     if (p->state == EXCHANGE_UNANSWERED || !(x->accepted.count + x->refused.count)) {
-        const bool has_read = x->read > series_of(p)->first.order;
-        fprintf(out, has_read ? "%s got %s, and no reply was seen" : "no reply of %s was seen", peer_name(c, p),
-                series_of(p)->count == 1 ? "it" : "some");
+        fprintf(out, x->reads ? "%s" : "no reply of %s was seen", peer_name(c, p));
+        if (x->reads) {
+            tally_put("read", MIN(x->reads, series_of(p)->count), series_of(p)->count, out);
+            fputs(", and no reply was seen", out);
+        }
         return;
     }
 

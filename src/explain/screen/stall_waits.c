@@ -45,14 +45,15 @@ static void conduct_words(const struct hang *h, const struct waiter *w, const st
     char span[DIAGNOSTIC_CELL];
     const bool has_woken = waiter && waiter->since && w->since_time > waiter->since_time &&
                            w->since_time - waiter->since_time > (h->waits.time - waiter->since_time) / 2;
+    const char *words = waiter_offers_send(w) ? " to send, in a select" : waiter_words(w);
     if (w->kind == WAIT_RUNS)
         text_copy("is running", out, size);
     else if (has_woken && (w->kind == WAIT_SLEEP || w->is_timed))
         text_copy("polls", out, size);
     else if (waiter_duration_text(w, h->waits.time, span, sizeof span))
-        snprintf(out, size, "has waited %s%s", span, waiter_words(w));
+        snprintf(out, size, "has waited %s%s", span, words);
     else
-        snprintf(out, size, "waits%s", waiter_words(w));
+        snprintf(out, size, "waits%s", words);
 }
 
 static void stack_add(struct listing *l, struct diagnostic_fact *f, const struct waiter *w)
@@ -91,8 +92,8 @@ static const struct waiter *partner_add(struct listing *l, const struct hang *h,
     const char *deed = wait_is_for_lock(w->kind) ? "took the lock" : "used the channel";
     char name[DIAGNOSTIC_CELL], conduct[2 * DIAGNOSTIC_CELL];
     if (!partner || !partner->frames) {
-        struct diagnostic_fact *f = diagnostic_fact(l->out, FACT_WAIT, need, "", "%s %s%s", partner_words(link),
-                                                    link->has_ended ? "has ended, and had " : "", deed);
+        struct diagnostic_fact *f = diagnostic_fact(l->out, FACT_WAIT, need, "", "%s %s", partner_words(link),
+                                                    link->has_ended ? "has ended" : deed);
         diagnostic_fact_place(f, used, *used->object != '\0');
         return NULL;
     }

@@ -227,12 +227,13 @@ void diagnostic_add_stuck_node(struct diagnostic *d, const struct verdict *v)
     if (last_steps_of(s.all, node))
         kept_add(&s, last_steps_of(s.all, node));
 
+    const uint64_t from = stall_span_find(v).from;
     const size_t count = s.rows;
     s.rows = 0;
     for (size_t i = 0; i < count; i++) {
         struct row r = s.row[i];
         r.need = r.need > NEED_USEFUL ? NEED_USEFUL : r.need;
-        if (r.count < EXCHANGE_TRIES && r.need > NEED_SPARE)
+        if (r.count < EXCHANGE_TRIES && r.need > NEED_SPARE && r.step->end.time >= from)
             s.row[s.rows++] = r;
     }
     rows_describe(&s);

@@ -6,7 +6,7 @@
 #include "probe/probe.h"
 
 #define FILES_MOST 16
-#define ENGINE_VERSION 10 /* Raise it when the same file gives other facts. */
+#define ENGINE_VERSION 11 /* Raise it when the same file gives other facts. */
 
 /* Returns how many files there are; 0 after an error. */
 size_t probe_files_load(const struct probe_request *r, struct probe_file *file[FILES_MOST], struct drd_error *e);

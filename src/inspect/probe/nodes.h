@@ -45,6 +45,7 @@ struct life {
     char vote_field[RAFT_NODE_NAME]; /* at the last sample, even if that was not reported as a vote */
     int role;
     bool had_leader_value, had_candidate_value;
+    size_t poll; /* 1 + the fact which says that it asks for pre-votes; 0: it does not */
     char *members;
     struct sample_log log;
     struct raft_entry *loaded; /* by `loads`, for its first sample */

@@ -188,6 +188,27 @@ static void no_vote_report(struct action *a, const struct sample *now)
     *l->vote = 0;
 }
 
+/* A node that takes a candidate's role and keeps its term asks for pre-votes. To the rules it is a follower. A sample may
+ * also come just before a node raises its term, so the fact stays only if the node never gets further. */
+static void poll_report(struct action *a, const struct sample *now, bool has_new_term)
+{
+    struct life *l = a->life;
+    struct nodes *n = a->nodes;
+    struct raft_fact f = {.kind = RAFT_FACT_ROLE, .term = now->term, .role = FOLLOWER, .index = PROBED_ROLE_POLLS};
+    const bool polls = now->role == CANDIDATE && now->term && !has_new_term && l->stood != now->term;
+    if (polls && !l->had_candidate_value && l->role == FOLLOWER && !(a->disabled & CHECK_ROLES)) {
+        l->poll = n->facts + 1;
+        action_fact(a, f);
+    }
+    if (polls || !l->poll)
+        return;
+
+    struct probed_fact *p = l->poll <= n->facts ? &n->fact[l->poll - 1] : NULL;
+    if (p && p->life == l && nodes_fact_read(n, p, RAFT_FACT_ROLE, &f) && f.index == PROBED_ROLE_POLLS)
+        p->length = 0;
+    l->poll = 0;
+}
+
 static void role_report(struct action *a, const struct sample *now, bool has_new_term)
 {
     struct life *l = a->life;
@@ -583,6 +604,7 @@ static bool changes_report(struct action *a, struct sample *now)
         return false;
     if (is_elected && !has_new_term && made_up_succession_check(a, now->first_fact))
         return true;
+    poll_report(a, now, has_new_term);
     role_report(a, now, has_new_term);
     const bool has_committed = now->commit > l->commit && now->commit <= INT64_MAX;
     if (a->is_at_call && has_committed && !node_each(a, WORD_snapshot, discarded_commit_report, now))

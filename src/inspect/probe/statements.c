@@ -230,7 +230,7 @@ void action_fact(struct action *a, struct raft_fact f)
         encode(a, (struct raft_fact){.kind = RAFT_FACT_NODE, .index = node_flags(a)});
     }
     const bool is_campaign = f.kind == RAFT_FACT_TERM || (f.kind == RAFT_FACT_VOTE && text_is(f.peer, l->id)) ||
-                             (f.kind == RAFT_FACT_ROLE && f.role == CANDIDATE);
+                             (f.kind == RAFT_FACT_ROLE && (f.role == CANDIDATE || f.index == PROBED_ROLE_POLLS));
     if (!is_campaign || !l->is_announced) {
         l->campaign = 0;
         l->last = a->nodes->facts;

@@ -137,6 +137,14 @@ static bool needs_roles(const struct conclusion *c, const struct conclusion_run 
     return c->failure.failed || crashed >= 0;
 }
 
+/* Servers without a test do not fail, and neither does a command whose cluster misses its time to recover. */
+static bool may_stall_without_failure(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const bool is_merged = run->processes && run->process[run->processes - 1].host;
+    return is_merged || c->failure.stop == STOP_SERVERS || store_fact(run->store, LIVE_COPY_FACT, NULL, 0) ||
+           store_fact(run->store, SIMULATE_RECOVERY_FACT, NULL, 0);
+}
+
 /* The explanation of a run that passed seldom names a step. If it does, verdict_steps_read makes up for this. */
 static bool needs_steps(const struct conclusion *c, unsigned wanted)
 {
@@ -186,9 +194,11 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         *c->latencies = (struct latencies){.end = end_of(c, run), .until = c->progress.until};
     }
     struct last_steps *last_steps = NULL;
-    if (needs_roles(c, run, wanted)) {
-        last_steps = last_steps_create(c->progress.until, &c->moment);
+    const bool has_roles = needs_roles(c, run, wanted);
+    if (has_roles)
         observer[reading.observers++] = roles_observer(&c->roles);
+    if (has_roles || ((wanted & CONCLUSION_ACCOUNT) && may_stall_without_failure(c, run))) {
+        last_steps = last_steps_create(c->progress.until, &c->moment);
         observer[reading.observers++] = last_steps_observer(last_steps);
     }
     struct step_index *steps = needs_steps(c, wanted) ? step_index_create() : NULL;

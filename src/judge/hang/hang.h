@@ -108,6 +108,7 @@ const struct wait_link *deadlock_link(const struct deadlock *d, size_t member);
 /* stalled.c */
 void stalled_waits_find(struct hangs *all);
 enum stalled_rank stalled_wait_rank(const struct hangs *all, const struct waiter *w);
+bool waiter_offers_send(const struct waiter *w);
 bool waiter_runs_test(const struct waiter *w);
 
 /* waiters.c: fills in the lists of waiters, and the events of the deadlocks. */

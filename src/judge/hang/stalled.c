@@ -16,11 +16,15 @@ static uint64_t duration_of(const struct hang *h, const struct waiter *w)
     return w->since && h->waits.time > w->since_time ? h->waits.time - w->since_time : 0;
 }
 
-/* A goroutine may also offer a send in a select. Its links are then the channel's receivers. */
+/* The links of such a select are the channel's receivers. */
+bool waiter_offers_send(const struct waiter *w)
+{
+    return w->kind == WAIT_SELECT && w->links && w->link->role == ROLE_RECEIVED;
+}
+
 static bool waits_for_partner(const struct waiter *w)
 {
-    const bool offers_send = w->kind == WAIT_SELECT && w->links && w->link->role == ROLE_RECEIVED;
-    return wait_is_for_lock(w->kind) || w->kind == WAIT_SEND || offers_send;
+    return wait_is_for_lock(w->kind) || w->kind == WAIT_SEND || waiter_offers_send(w);
 }
 
 bool waiter_runs_test(const struct waiter *w)

@@ -1,6 +1,7 @@
 #include "steps/step_state.h"
 
 #include "drd/drd.h"
+#include "protocol/probed.h"
 #include "util/text.h"
 
 static enum raft_view_role role_of(const struct step_life *life, const struct raft_node *n, uint64_t term)
@@ -35,7 +36,7 @@ static void reported_role_see(struct step_life *life, const struct raft_node *n,
     const bool can_win = !is_candidate || can_still_win(life, n, f->term);
     life->stepped_down = f->role != RAFT_VIEW_IS_LEADER && n->leading == f->term ? f->term : 0;
     life->stood = is_candidate && can_win ? f->term : 0;
-    life->polled = can_win ? 0 : f->term;
+    life->polled = !can_win || f->index == PROBED_ROLE_POLLS ? f->term : 0;
 }
 
 /* The candidate for whom the fact shows a vote in this term, or "". */

@@ -49,6 +49,12 @@ static void series_add(struct exchange_series *series, const struct step_message
         series->first = m->at;
 }
 
+static void series_restart(struct last_exchange *x)
+{
+    x->sent = x->accepted = x->refused = (struct exchange_series){0};
+    x->is_varied = x->has_succeeded = false;
+}
+
 static void request_see(struct last_exchanges *all, const struct step_message *m)
 {
     const uint64_t shape = shape_of(m);
@@ -61,6 +67,8 @@ static void request_see(struct last_exchanges *all, const struct step_message *m
     }
     const struct step_message *before = &x->request;
     x->is_varied |= m->term != before->term || m->prev_index != before->prev_index || m->entries != before->entries;
+    if (x->has_succeeded && m->prev_index != before->prev_index)
+        series_restart(x);
     x->request = *m;
     series_add(&x->sent, m);
     series_add(&x->unanswered, m);
@@ -69,8 +77,10 @@ static void request_see(struct last_exchanges *all, const struct step_message *m
 void last_exchanges_see_read(struct last_exchanges *all, const char *peer, const struct step_message *request)
 {
     struct last_exchange *x = is_request(request) ? exchange_find(all, peer, shape_of(request)) : NULL;
-    if (x)
-        x->read = request->at.order;
+    if (!x)
+        return;
+    x->read = request->at.order;
+    x->reads++;
 }
 
 /* A reply names no request, so it counts for the latest one that it fits. NULL: there is none. */
@@ -97,14 +107,14 @@ void last_exchanges_see_reply(struct last_exchanges *all, const char *peer, cons
         return;
 
     if (log != x->peer_log && x->request.type != RAFT_REQUEST_VOTE) {
-        x->sent = (struct exchange_series){1, x->request.at};
-        x->accepted = x->refused = (struct exchange_series){0};
-        x->is_varied = false;
+        series_restart(x);
+        series_add(&x->sent, &x->request);
+        x->has_succeeded = true;
     }
     x->peer_log = log;
     x->reply = *reply;
     x->reply.success |= reply->type == RAFT_OTHER; /* The answer to a heartbeat has no flag. */
-    x->unanswered.count = 0;
+    x->unanswered.count = x->reads = 0;
     x->unheard++;
     if (x->accepted.count + x->refused.count < x->sent.count)
         series_add(x->reply.success ? &x->accepted : &x->refused, reply);
@@ -124,7 +134,7 @@ static void receipt_see(struct last_exchanges *all, const struct raft_step *step
         /* A follower may acknowledge entries late, after it has read a heartbeat. Some never answer a heartbeat. */
         const bool covers = m->success && x->request.entries && m->match >= x->request.prev_index + x->request.entries;
         if (covers || last_exchange_is_heartbeat(x))
-            x->unanswered.count = 0;
+            x->unanswered.count = x->reads = 0;
     }
 }
 

@@ -18,7 +18,9 @@ struct last_exchange {
     struct exchange_series sent, accepted, refused;
     struct exchange_series unanswered; /* requests since the latest reply */
     bool is_varied;                    /* The requests had different terms or indexes. */
+    bool has_succeeded;                /* The peer's log has moved, so a request for another index begins a series. */
     uint64_t read;                     /* the order at which the peer last read such a request */
+    uint64_t reads;                    /* since the latest reply */
     uint64_t heard;                    /* the order at which the node last read any message of the peer */
     uint64_t unheard;                  /* replies since then */
     uint64_t peer_log;                 /* stands for the peer's log at the latest reply */

@@ -9,6 +9,7 @@
 
 #include "protocol/protocol.h"
 
+#define PROBED_ROLE_POLLS 1 /* the index of a follower's RAFT_FACT_ROLE, if the node asks for pre-votes */
 #define PROBED_PROTOCOL "probe"
 #define PROBED_FACT "probes"      /* of the run: the names of the files that were applied */
 #define PROBED_GUESSED "guessed " /* begins that fact if nobody has checked the file */
