@@ -39,6 +39,7 @@ static bool examine(struct autopsy *a, struct progress *bar, struct drd_error *e
     if (a->peers) {
         check_logs(a);
         check_databases(a);
+        check_stored_members(a);
         check_history(a);
         check_members(a);
     }
@@ -55,7 +56,8 @@ static bool examine(struct autopsy *a, struct progress *bar, struct drd_error *e
 static bool is_doubtful(const struct autopsy *a, const struct finding *f)
 {
     const bool depends_on_itself = running_nodes(a) & NODE(f->node);
-    const bool compares_contents = f->kind == FINDING_DIVERGED || f->kind == FINDING_DATABASES;
+    const bool compares_contents =
+        f->kind == FINDING_DIVERGED || f->kind == FINDING_DATABASES || f->kind == FINDING_MEMBERS;
     return finding_kinds[f->kind].is_problem &&
            (depends_on_itself || (compares_contents && running_nodes(a) & f->others));
 }

@@ -85,6 +85,7 @@ void check_identity(struct autopsy *a); /* check_members.c; sets `peers` */
 void check_files(struct autopsy *a);
 void check_logs(struct autopsy *a); /* sets `best` */
 void check_databases(struct autopsy *a);
+void check_stored_members(struct autopsy *a); /* check_members.c */
 void check_history(struct autopsy *a);
 void check_members(struct autopsy *a);
 void check_servers(struct autopsy *a); /* after their logs were read */

@@ -1,6 +1,8 @@
-/* Who the nodes are, whether they are one cluster, and whether they can form a majority. */
+/* Who the nodes are, whether they are one cluster, whether they can form a majority, and whether their databases
+ * store the right members. */
 #include "autopsy/check.h"
 
+#include <assert.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -220,4 +222,197 @@ void check_members(struct autopsy *a)
     else if (c.present < c.voters && !has_twice && (size_t)__builtin_popcountll(a->peers) == a->disks)
         finding_add(a, (struct finding){.kind = FINDING_NOT_GIVEN, .node = best}, "%zu of %zu voters were examined.%s",
                     c.present, c.voters, absent);
+}
+
+/* --- the members in the databases --- */
+
+#define IN_CLUSTER (STORED_LEARNER | STORED_VOTER)
+
+/* Before 3.5, etcd stores its applied index only with a change of a key, and a restore keeps the backup's members. */
+static bool is_before_3_5(const struct disk *d)
+{
+    return strverscmp(d->data_version, "3.5") < 0;
+}
+
+/* Whether `logged` has every change of the members after index `first` and up to `last`. */
+static bool log_covers(const struct disk *d, uint64_t first, uint64_t last)
+{
+    const bool has_start = d->logged.count && d->logged.member[0].index == MAX(d->snapshot, 1);
+    const bool continues = d->last == d->snapshot || disk_next_index(d, d->snapshot + 1) == d->snapshot + 1;
+    const bool is_whole = has_start && continues && d->logged.count < DISK_PEERS_MAX && !disk_is_damaged(d, STORED_LOG);
+    return is_whole && d->snapshot <= first && first <= d->last && last <= d->last;
+}
+
+/* The highest index whose change the database may hold. */
+static uint64_t stored_until(const struct disk *d)
+{
+    if (!d->format->is_fallback && d->applied <= d->last)
+        return d->last;
+    return is_before_3_5(d) ? UINT64_MAX : d->applied;
+}
+
+static struct stored_member member_stored(const struct disk *d, const char *id)
+{
+    struct stored_member found = {.status = STORED_ABSENT};
+    for (const struct stored_member *m = d->stored.member; m < d->stored.member + d->stored.count; m++) {
+        if (strcmp(m->id, id) != 0)
+            continue;
+        if (found.status == STORED_ABSENT)
+            found = *m;
+        found.status |= m->status; /* The id may be in both buckets. */
+    }
+    return found;
+}
+
+/* The member by the log up to `index`. Its own `index` is 0 if neither the snapshot nor an entry names it. */
+static struct stored_member member_logged(const struct disk *d, const char *id, uint64_t index)
+{
+    struct stored_member found = {.status = STORED_ABSENT | (d->snapshot ? STORED_REMOVED : 0)};
+    for (const struct stored_member *m = d->logged.member; m < d->logged.member + d->logged.count; m++) {
+        if (m->index > index || strcmp(m->id, id) != 0)
+            continue;
+        found.index = m->index;
+        found.status = m->status;
+        if (!m->keeps_urls)
+            memcpy(found.urls, m->urls, sizeof found.urls);
+    }
+    return found;
+}
+
+static bool member_fits(const struct stored_member *stored, const struct stored_member *allowed)
+{
+    const bool have_urls = *stored->urls && *allowed->urls;
+    return !(stored->status & ~allowed->status) && (!have_urls || !strcmp(stored->urls, allowed->urls));
+}
+
+static bool member_fits_log(const struct disk *d, const char *id, uint64_t index)
+{
+    const struct stored_member stored = member_stored(d, id);
+    struct stored_member logged = member_logged(d, id, index);
+    const bool may_be_restored = d->snapshot && is_before_3_5(d);
+    if (may_be_restored)
+        logged.status |= STORED_REMOVED | (logged.index ? 0 : IN_CLUSTER);
+    return member_fits(&stored, &logged);
+}
+
+struct misfit {
+    size_t count; /* of the records that differ */
+    const char *id;
+    uint64_t index;
+};
+
+static struct misfit misfit_at(const struct disk *d, uint64_t index)
+{
+    struct misfit found = {.index = index};
+    for (size_t i = 0; i < d->logged.count + d->stored.count; i++) {
+        const char *id = i < d->logged.count ? d->logged.member[i].id : d->stored.member[i - d->logged.count].id;
+        if (!member_fits_log(d, id, index) && !found.count++)
+            found.id = id;
+    }
+    return found;
+}
+
+/* The database may hold changes after its applied index, so it is compared with the configuration that fits best. */
+static struct misfit misfit_find(const struct disk *d)
+{
+    struct misfit best = misfit_at(d, d->applied);
+    for (size_t i = 0; best.count && i < d->logged.count; i++) {
+        const struct misfit later = misfit_at(d, MAX(d->applied, d->logged.member[i].index));
+        if (later.count <= best.count)
+            best = later;
+    }
+    return best;
+}
+
+/* Whether some log shows that the member did not change between the states of two databases. */
+static bool is_unchanged(const struct autopsy *a, const struct disk *x, const struct disk *y, const char *id)
+{
+    const uint64_t first = MIN(x->applied, y->applied);
+    const uint64_t last = MAX(stored_until(x), stored_until(y));
+    if (first == last)
+        return true;
+    EACH_NODE (i, a->peers) {
+        if (!log_covers(&a->disk[i], first, last))
+            continue;
+        const struct stored_member m = member_logged(&a->disk[i], id, last);
+        const bool may_be_published_later = m.index && m.status & STORED_ABSENT && is_before_3_5(x);
+        return m.index <= first && !may_be_published_later;
+    }
+    return false;
+}
+
+/* The id of a member that two databases store differently for no reason; NULL: there is none. */
+static const char *difference_find(const struct autopsy *a, const struct disk *x, const struct disk *y)
+{
+    for (size_t i = 0; i < x->stored.count + y->stored.count; i++) {
+        const char *id = i < x->stored.count ? x->stored.member[i].id : y->stored.member[i - x->stored.count].id;
+        const struct stored_member in_x = member_stored(x, id);
+        const struct stored_member in_y = member_stored(y, id);
+        if ((in_x.status != in_y.status || !member_fits(&in_x, &in_y)) && is_unchanged(a, x, y, id))
+            return id;
+    }
+    return NULL;
+}
+
+static const char *say_status(struct autopsy *a, struct stored_member m)
+{
+    if (!(m.status & IN_CLUSTER))
+        return m.status == STORED_REMOVED ? "a removed member" : "no member";
+    return say(a, "a %s%s%s", m.status & STORED_VOTER ? "voter" : "learner", *m.urls ? " at " : "", m.urls);
+}
+
+static const char *say_stored(struct autopsy *a, const struct disk *d, const char *id)
+{
+    const struct stored_member m = member_stored(d, id);
+    const bool is_in_both = m.status & IN_CLUSTER && m.status & STORED_REMOVED;
+    return say(a, "%s%s", say_status(a, m), is_in_both ? ", and also a removed member" : "");
+}
+
+static void members_report(struct autopsy *a, struct finding f, const char *id, const char *contrast)
+{
+    assert(id);
+    const struct disk *d = &a->disk[f.node];
+    const struct disk *owner = node_with_id(a, id);
+    f.kind = FINDING_MEMBERS;
+    f.file = listing_name(&d->listing, d->database_file);
+    finding_add(a, f, "In the database of %s, %s%s is %s. %s", d->name, id, owner ? say(a, " (%s)", owner->name) : "",
+                say_stored(a, d, id), contrast);
+}
+
+void check_stored_members(struct autopsy *a)
+{
+    uint64_t unreported = 0;
+    EACH_NODE (i, a->peers) {
+        const struct disk *d = &a->disk[i];
+        if (!d->is_database_whole || !d->stored.count || d->stored.count == DISK_PEERS_MAX)
+            continue;
+        const struct misfit misfit = log_covers(d, d->applied, d->last) ? misfit_find(d) : (struct misfit){0};
+        if (!misfit.count) {
+            unreported |= NODE(i);
+            continue;
+        }
+        const struct stored_member m = member_logged(d, misfit.id, misfit.index);
+        const char *source = m.index == d->snapshot ? "Its snapshot at" : "Its log entry at";
+        members_report(a, (struct finding){.node = i, .first = m.index, .last = m.index}, misfit.id,
+                       m.index ? say(a, "%s index %" PRIu64 " makes it %s.", source, m.index, say_status(a, m))
+                               : say(a, "By its log up to index %" PRIu64 ", it is no member.", misfit.index));
+    }
+
+    uint64_t at_odds[AUTOPSY_NODES_MAX] = {0};
+    EACH_NODE (i, unreported) {
+        EACH_NODE (k, unreported & (NODE(i) - 1)) {
+            if (!difference_find(a, &a->disk[i], &a->disk[k]))
+                continue;
+            at_odds[i] |= NODE(k);
+            at_odds[k] |= NODE(i);
+        }
+    }
+    size_t node;
+    for (uint64_t others; (others = odd_node_take(a, at_odds, &node));) {
+        const size_t other = (size_t)__builtin_ctzll(others);
+        const struct disk *y = &a->disk[other];
+        const char *id = difference_find(a, &a->disk[MAX(node, other)], &a->disk[MIN(node, other)]);
+        members_report(a, (struct finding){.node = node, .others = others}, id,
+                       say(a, "In the database of %s, it is %s.", y->name, say_stored(a, y, id)));
+    }
 }

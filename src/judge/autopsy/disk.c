@@ -67,6 +67,8 @@ static void entry_add(struct reading *r, const struct raft_entry *e)
         d->spans--;
     if (log_end(d) >= e->index)
         d->span[d->spans - 1].last = e->index - 1;
+    while (e->index > d->snapshot_file && d->logged.count && d->logged.member[d->logged.count - 1].index >= e->index)
+        d->logged.count--;
     if (continues)
         d->span[d->spans - 1].last++;
     else
@@ -137,6 +139,15 @@ static void on_address(void *context, const char *address, const char *id)
 {
     struct disk_peer *peer = peer_make(((struct reading *)context)->disk, id);
     text_copy(address, peer->address, sizeof peer->address);
+}
+
+static void on_member(void *context, const struct stored_member *member)
+{
+    const struct reading *r = context;
+    struct disk *d = r->disk;
+    struct disk_members *all = d->listing.file[r->file].part->role == STORED_DATABASE ? &d->stored : &d->logged;
+    if (all->count < DISK_PEERS_MAX)
+        *ARRAY_ADD(all->member, all->count) = *member;
 }
 
 /* Of a joint configuration, the new side counts. */
@@ -210,8 +221,10 @@ static void database_take(struct reading *r, const struct raft_fact *f)
 static void snapshot_take(struct reading *r, const struct raft_fact *f)
 {
     struct disk *d = r->disk;
-    if (d->listing.file[r->file].part->role == STORED_SNAPSHOT && f->index > d->snapshot_file)
+    if (d->listing.file[r->file].part->role == STORED_SNAPSHOT && f->index > d->snapshot_file) {
         d->snapshot_file = f->index;
+        d->logged.count = 0;
+    }
     if (f->index > d->snapshot) {
         d->snapshot = f->index;
         d->snapshot_term = f->term;
@@ -306,8 +319,8 @@ static bool file_read(struct reading *r, struct walk *w)
 
     const size_t damages = d->damages;
     const struct mapping *m = &r->mapping;
-    r->stored =
-        (struct stored_file){f->path, m->data, m->size, m->used, f->is_last, 0, r, on_touch, on_damage, on_address};
+    r->stored = (struct stored_file){f->path, m->data,  m->size,   m->used,    f->is_last, 0,
+                                     r,       on_touch, on_damage, on_address, on_member};
     r->touched = 0;
     walk_stored_read(w, d->format->adapter, f->part->read, &r->stored);
 
@@ -358,6 +371,8 @@ static void contents_forget(struct disk *d)
 {
     free(d->members);
     free(d->peer);
+    free(d->stored.member);
+    free(d->logged.member);
     free(d->span);
     free(d->damage);
     scratch_fini(&d->entries);
@@ -400,6 +415,8 @@ void disk_reread(const struct disk *d, enum stored_role role, raft_fact_fn fn, v
     walk_destroy(w);
     free(unused.damage);
     free(unused.peer);
+    free(unused.stored.member);
+    free(unused.logged.member);
 }
 
 void disk_fini(struct disk *d)

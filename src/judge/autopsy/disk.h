@@ -48,6 +48,11 @@ struct disk_peer {
     bool is_voter;
 };
 
+struct disk_members {
+    struct stored_member *member;
+    size_t count; /* DISK_PEERS_MAX: some may be missing */
+};
+
 /* The fatal error with which a node's log ends. The autopsy owns the texts. */
 struct disk_exit {
     const char *message; /* NULL: there is none */
@@ -90,6 +95,8 @@ struct disk {
     uint64_t applied, revision, compacted;
     char data_version[24]; /* of the program, by the database; "" if it states none */
     struct scratch changes;
+    struct disk_members stored; /* in the database */
+    struct disk_members logged; /* by the latest snapshot file, and then by each later change in the log */
 
     struct disk_damage *damage;
     size_t damages;

@@ -12,6 +12,7 @@
     _(INCOMPLETE, "incomplete", true)                                                                                  \
     _(DIVERGED, "diverged", true)                                                                                      \
     _(DATABASES, "databases_differ", true)                                                                             \
+    _(MEMBERS, "members_differ", true)                                                                                 \
     _(APPLY_FAILED, "apply_failed", true)                                                                              \
     _(OLD_COPY, "old_copy", true)                                                                                      \
     _(LOST, "lost", true)                                                                                              \

@@ -91,6 +91,7 @@ static void headline_make(struct autopsy_report *r)
         [FINDING_INCOMPLETE] = {"", " lacks data"},
         [FINDING_DIVERGED] = {"the log of ", " diverges"},
         [FINDING_DATABASES] = {"the database of ", " differs"},
+        [FINDING_MEMBERS] = {"the database of ", " has different members"},
         [FINDING_APPLY_FAILED] = {"", " failed to apply an entry"},
         [FINDING_OLD_COPY] = {"", " may be an old copy"},
         [FINDING_LOST] = {"a majority has lost entries", NULL},

@@ -22,6 +22,18 @@ enum stored_damage {
     STORED_DAMAGES
 };
 
+/* A removed member's id can never join again. An absent member has left no record. */
+enum stored_status { STORED_ABSENT = 1, STORED_REMOVED = 2, STORED_LEARNER = 4, STORED_VOTER = 8 };
+
+/* A member as a database stores it, or as a snapshot or a log entry makes it. */
+struct stored_member {
+    char id[RAFT_NODE_NAME];
+    uint64_t index;  /* of the snapshot or the entry */
+    unsigned status; /* enum stored_status. If the server may have refused the entry, each possible bit is set. */
+    bool keeps_urls; /* The entry does not change them. */
+    char urls[256];  /* with commas between them; "": unknown */
+};
+
 struct stored_file {
     const char *path;
     const uint8_t *data; /* all of it; a running node may change it */
@@ -35,6 +47,7 @@ struct stored_file {
     void (*touch)(void *context, size_t offset, size_t length);
     void (*damage)(void *context, size_t offset, enum stored_damage damage);
     void (*address)(void *context, const char *address, const char *id);
+    void (*member)(void *context, const struct stored_member *member);
 };
 
 /* --- formats --- */
@@ -90,6 +103,7 @@ STORED_FORMATS(STORED_FORMAT_DECLARED)
 /* walk.c */
 void walk_stored_read(struct walk *w, const struct protocol_adapter *a, stored_read_fn read, struct stored_file *file);
 bool walk_is_stored(const struct walk *w); /* during walk_stored_read */
+void walk_stored_member(struct walk *w, const struct stored_member *member);
 
 /* --- for readers --- */
 

@@ -161,6 +161,12 @@ void walk_address(struct walk *w, const char *address, const char *id)
         name_put(&w->addresses, key, id);
 }
 
+void walk_stored_member(struct walk *w, const struct stored_member *member)
+{
+    if (w->stored)
+        w->stored->member(w->stored->context, member);
+}
+
 const struct host_table *walk_hosts(const struct walk *w)
 {
     return &w->hosts;

@@ -7,6 +7,7 @@
 #include "protocol/adapter.h"
 #include "protocol/database.h"
 #include "protocol/http2.h"
+#include "protocol/stored.h"
 
 /* --- raftpb --- */
 
@@ -50,6 +51,8 @@ struct etcd_members {
     struct etcd_member member[ETCD_MEMBERS];
     size_t count;
     struct etcd_removals removed;
+    bool is_uncertain;            /* The server may refuse other changes than DRD expects. */
+    struct stored_member changed; /* by the entry at `index` */
 };
 /* Applies the content of a membership entry. False: it is malformed, or the etcd server refuses it. */
 bool etcd_members_change(struct etcd_members *m, enum etcd_entry_type type, const uint8_t *data, size_t length);
@@ -57,6 +60,10 @@ bool etcd_members_change(struct etcd_members *m, enum etcd_entry_type type, cons
 void etcd_change_text(enum etcd_entry_type type, const uint8_t *data, size_t length, char *out, size_t size);
 /* That of a ConfState. */
 bool etcd_members_state(struct etcd_members *m, const uint8_t *data, size_t length);
+/* Takes the peer URLs from the v2 store in a snapshot's data, and reports the snapshot's members. */
+void etcd_members_snapshot(struct etcd_members *m, struct walk *w, const uint8_t *store, size_t length);
+/* Sets the status and the URLs from a member's JSON. False: it is malformed. */
+bool etcd_member_read(struct stored_member *member, const void *json, size_t length);
 char *etcd_members_text(const struct etcd_members *m); /* as RAFT_FACT_CONFIGURATION has it; malloc'ed */
 
 /* --- the adapter's functions for files --- */
@@ -93,10 +100,9 @@ size_t etcd_record_length(const uint8_t *p);
 bool etcd_record_read(const uint8_t *p, size_t whole, struct etcd_record *record);
 /* Reports the facts of a stored record. NULL: the segment ends. */
 void etcd_record_loaded(void *state, struct walk *w, const char *path, const struct etcd_record *record);
-/* A snapshot file has this ConfState. The log's earlier changes no longer matter. */
-void etcd_members_loaded(void *state, struct walk *w, uint64_t index, const uint8_t *members, size_t length);
+/* A snapshot file has this Snapshot. The log's earlier changes no longer matter. */
+void etcd_members_loaded(void *state, struct walk *w, const uint8_t *snapshot, size_t length);
 
-struct stored_file;
 bool etcd_db_is_stored(const struct stored_file *file);
 void etcd_db_stored_read(void *state, struct walk *w, struct stored_file *file);
 

@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <jansson.h>
-
 #include "formats/protobuf.h"
 #include "protocol/adapters/etcd.h"
 #include "protocol/bolt.h"
@@ -213,19 +211,34 @@ bool etcd_db_is_stored(const struct stored_file *f)
     return bolt_has_bucket(f->data, f->size, "key") && bolt_has_bucket(f->data, f->size, "meta");
 }
 
-/* The bucket "members" has each member as JSON, under its id. */
-static void member_read(void *walk, struct bolt_bytes key, struct bolt_bytes value)
-{
-    if (value.length > MEMBER_JSON_MAX)
-        return;
+struct member_visitor {
+    struct walk *walk;
+    struct stored_file *file;
+};
 
-    char id[RAFT_NODE_NAME];
-    address_name(id, key.data, key.length);
-    json_t *member = json_loadb((const char *)value.data, value.length, JSON_DECODE_INT_AS_REAL, NULL);
-    const char *url = json_string_value(json_array_get(json_object_get(member, "peerURLs"), 0));
-    if (url)
-        walk_address(walk, url, id);
-    json_decref(member);
+/* The bucket "members" has each member as JSON, under its id. */
+static void member_read(void *context, struct bolt_bytes key, struct bolt_bytes value)
+{
+    const struct member_visitor *v = context;
+    struct stored_member member;
+    if (value.length > MEMBER_JSON_MAX || !etcd_member_read(&member, value.data, value.length)) {
+        stored_report(v->file, (size_t)(value.data - v->file->data), STORED_MALFORMED);
+        return;
+    }
+
+    address_name(member.id, key.data, key.length);
+    walk_stored_member(v->walk, &member);
+    *strchrnul(member.urls, ',') = '\0';
+    if (*member.urls)
+        walk_address(v->walk, member.urls, member.id);
+}
+
+static void removed_member_read(void *walk, struct bolt_bytes key, struct bolt_bytes value)
+{
+    struct stored_member member = {.status = STORED_REMOVED};
+    (void)value;
+    address_name(member.id, key.data, key.length);
+    walk_stored_member(walk, &member);
 }
 
 struct stored_visitor {
@@ -269,7 +282,8 @@ void etcd_db_stored_read(void *state, struct walk *w, struct stored_file *f)
     struct raft_fact fact = {.kind = RAFT_FACT_APPLY, .from_database = true, .database = &view};
     fact.index = fact.entry.index = index_of(&d);
     fact.revision = revision_of(&d);
-    bolt_each(d.bolt, "members", member_read, w);
+    bolt_each(d.bolt, "members", member_read, &(struct member_visitor){w, f});
+    bolt_each(d.bolt, "members_removed", removed_member_read, w);
     walk_file_fact(w, &fact);
     bolt_destroy(d.bolt);
 }

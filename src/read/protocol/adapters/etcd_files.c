@@ -185,8 +185,9 @@ static enum etcd_entry_type entry_type(const uint8_t *entry, size_t length)
 }
 
 /* An entry that changes the members: they are known if all changes are, from the log's first entry on. */
-static void members_changed(struct etcd *s, struct directory *d, const struct raft_entry *e, const uint8_t *entry, size_t length)
+static void members_changed(const struct found *in, struct directory *d, const struct raft_entry *e, const uint8_t *entry, size_t length)
 {
+    struct etcd *s = in->state;
     if (e->index <= s->base.index)
         return;
     d->last = e->index;
@@ -206,6 +207,8 @@ static void members_changed(struct etcd *s, struct directory *d, const struct ra
     size_t size = 0;
     const uint8_t *content = pb_find(entry, length, 4, &size);
     d->count += etcd_members_change(m, entry_type(entry, length), content, size);
+    if (m->changed.status)
+        walk_stored_member(in->walk, &m->changed);
     if (m->removed.count >= s->removed.count)
         s->removed = m->removed;
     for (size_t i = 0; i < m->count && s->urls.count < DIRECTORIES_MAX; i++)
@@ -295,7 +298,7 @@ static void entry_told(const struct found *in, const uint8_t *data, size_t lengt
     walk_file_fact(in->walk, &fact);
     struct directory *d = directory_of(in->state, in->write->file->path);
     if (d)
-        members_changed(in->state, d, &fact.entry, data, length);
+        members_changed(in, d, &fact.entry, data, length);
 }
 
 /* Three numbers of a message. */
@@ -404,13 +407,19 @@ void etcd_record_loaded(void *state, struct walk *w, const char *path, const str
         end_found(&in);
 }
 
-void etcd_members_loaded(void *state, struct walk *w, uint64_t index, const uint8_t *members, size_t length)
+void etcd_members_loaded(void *state, struct walk *w, const uint8_t *snapshot, size_t length)
 {
     struct etcd *s = state;
+    size_t size = 0;
+    const uint8_t *metadata = pb_find(snapshot, length, 2, &size);
+    const uint64_t index = pb_number(metadata, size, 2);
+    const uint8_t *members = pb_find(metadata, size, 1, &size);
     struct etcd_members loaded = {.index = index};
-    if (index <= s->base.index || !etcd_members_state(&loaded, members, length))
+    if (!members || index <= s->base.index || !etcd_members_state(&loaded, members, size))
         return;
 
+    const uint8_t *store = pb_find(snapshot, length, 1, &size);
+    etcd_members_snapshot(&loaded, w, store, store ? size : 0);
     s->base = loaded;
     char *text = etcd_members_text(&loaded);
     walk_file_fact(w, &(struct raft_fact){.kind = RAFT_FACT_CONFIGURATION, .index = index, .text = text});

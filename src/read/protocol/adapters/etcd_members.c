@@ -9,6 +9,9 @@
 #include "protocol/adapters/etcd.h"
 #include "util/map.h"
 #include "util/alloc.h"
+#include "util/text.h"
+
+#define STORE_JSON_MAX (16 << 20) /* The v2 store also holds the keys of the v2 API. */
 
 enum change_type { ADD, REMOVE, UPDATE, ADD_LEARNER, CHANGE_TYPES };
 
@@ -110,20 +113,39 @@ static void members_drop_roleless(struct etcd_members *m)
 struct request {
     bool is_from_server, promotes;
     uint64_t url; /* digest of the first peer URL */
+    size_t url_count;
+    struct stored_member member;
 };
+
+static struct request request_parse(const void *json, size_t size)
+{
+    /* Member ids do not fit in a json_int_t. */
+    json_t *member = json ? json_loadb(json, size, JSON_DECODE_INT_AS_REAL, NULL) : NULL;
+    const json_t *urls = json_object_get(member, "peerURLs");
+    struct request r = {.promotes = json_is_true(json_object_get(member, "isPromote"))};
+    r.is_from_server = json_object_get(member, "id") && json_object_get(member, "peerURLs");
+    r.member.status = json_is_true(json_object_get(member, "isLearner")) ? STORED_LEARNER : STORED_VOTER;
+    for (const char *url; (url = json_string_value(json_array_get(urls, r.url_count))); r.url_count++) {
+        const size_t used = strlen(r.member.urls);
+        snprintf(r.member.urls + used, sizeof r.member.urls - used, "%s%s", used ? "," : "", url);
+        r.url = r.url ? r.url : map_text_key(url);
+    }
+    json_decref(member);
+    return r;
+}
 
 static struct request request_read(const uint8_t *change, size_t length)
 {
     size_t size = 0;
     const uint8_t *context = pb_find(change, length, 4, &size);
-    /* Member ids do not fit in a json_int_t. */
-    json_t *member = context ? json_loadb((const char *)context, size, JSON_DECODE_INT_AS_REAL, NULL) : NULL;
-    const char *url = json_string_value(json_array_get(json_object_get(member, "peerURLs"), 0));
-    struct request r = {.promotes = json_is_true(json_object_get(member, "isPromote"))};
-    r.is_from_server = json_object_get(member, "id") && json_object_get(member, "peerURLs");
-    r.url = url ? map_text_key(url) : 0;
-    json_decref(member);
-    return r;
+    return request_parse(context, size);
+}
+
+bool etcd_member_read(struct stored_member *member, const void *json, size_t length)
+{
+    const struct request r = request_parse(json, length);
+    *member = r.member;
+    return r.is_from_server;
 }
 
 /* The server never admits an id twice. It derives an id from the URL and the time in seconds, so a member that is
@@ -187,19 +209,49 @@ static void change_apply(struct etcd_members *m, const struct change *change, ui
         member->url = url;
 }
 
+static unsigned status_of(const struct etcd_member *member)
+{
+    if (!member)
+        return STORED_REMOVED;
+    return member->roles == ETCD_LEARNER ? STORED_LEARNER : STORED_VOTER;
+}
+
+/* Sets `changed`, after the change was applied or refused. */
+static void change_describe(struct etcd_members *m, const struct change *change, const struct request *r,
+                            bool is_applied)
+{
+    if (!is_applied && !m->is_uncertain)
+        return;
+    m->changed = r->member;
+    etcd_id(m->changed.id, change->node);
+    m->changed.index = m->index;
+    m->changed.keeps_urls = r->promotes;
+    m->changed.status = is_applied ? status_of(member_find(m, change->node)) : STORED_LEARNER | STORED_VOTER;
+    if (m->is_uncertain && !(is_applied && r->promotes))
+        m->changed.status |= STORED_ABSENT | STORED_REMOVED;
+    if (!is_applied || (m->is_uncertain && change->type == UPDATE))
+        *m->changed.urls = '\0';
+}
+
 bool etcd_members_change(struct etcd_members *m, enum etcd_entry_type type, const uint8_t *data, size_t length)
 {
     struct changes all;
+    m->changed.status = 0;
     if (!changes_read(type, data, length, &all))
         return false;
 
     struct request request = type == ETCD_CHANGE ? request_read(data, length) : (struct request){0};
-    if (is_refused(m, &all.change[0], &request))
+    if (is_refused(m, &all.change[0], &request)) {
+        change_describe(m, &all.change[0], &request, false);
         return false;
+    }
 
     /* A setting decides whether a second learner is refused. It has no vote either way, but must not block its URL. */
     if (all.change[0].type == ADD_LEARNER && has_learner(m))
         request.url = 0;
+    /* The server compares all URLs of all members, and is_refused only the first ones that it knows. */
+    m->is_uncertain |= request.url_count > (request.url != 0);
+    const bool is_about_a_member = all.change[0].type != REMOVE || member_find(m, all.change[0].node);
 
     for (size_t i = 0; i < m->count; i++) {
         if (all.enters_joint && m->member[i].roles & ETCD_VOTER)
@@ -210,6 +262,8 @@ bool etcd_members_change(struct etcd_members *m, enum etcd_entry_type type, cons
     for (size_t i = 0; i < all.count; i++)
         change_apply(m, &all.change[i], request.url);
     members_drop_roleless(m);
+    if (type == ETCD_CHANGE)
+        change_describe(m, &all.change[0], &request, is_about_a_member);
     return true;
 }
 
@@ -244,6 +298,45 @@ bool etcd_members_state(struct etcd_members *m, const uint8_t *data, size_t leng
             return false;
     }
     return !b.bad && m->count;
+}
+
+/* --- the v2 store --- */
+
+static json_t *store_child(const json_t *node, const char *name)
+{
+    return json_object_get(json_object_get(node, "Children"), name);
+}
+
+/* The store has /0/members/ID/raftAttributes, /0/members/ID/attributes and /0/removed_members/ID. */
+void etcd_members_snapshot(struct etcd_members *m, struct walk *w, const uint8_t *store, size_t length)
+{
+    json_t *all =
+        length <= STORE_JSON_MAX ? json_loadb((const char *)store, length, JSON_DECODE_INT_AS_REAL, NULL) : NULL;
+    const json_t *cluster = store_child(json_object_get(all, "Root"), "0");
+    for (struct etcd_member *member = m->member; member < m->member + m->count; member++) {
+        char id[RAFT_NODE_NAME];
+        etcd_id(id, member->id);
+        const json_t *node = store_child(store_child(cluster, "members"), id);
+        const json_t *value = json_object_get(store_child(node, "raftAttributes"), "Value");
+        struct request r = request_parse(json_string_value(value), json_string_length(value));
+        member->url = r.url;
+        m->is_uncertain |= r.url_count != 1;
+
+        memcpy(r.member.id, id, sizeof id);
+        r.member.index = m->index;
+        /* After a restore, etcd 3.4 puts a member into the database only when that member publishes its client URLs. */
+        const char *published = json_string_value(json_object_get(store_child(node, "attributes"), "Value"));
+        r.member.status = status_of(member) | (published && strstr(published, "\"clientURLs\"") ? 0 : STORED_ABSENT);
+        walk_stored_member(w, &r.member);
+    }
+
+    json_t *removed = json_object_get(store_child(cluster, "removed_members"), "Children");
+    for (void *i = json_object_iter(removed); i; i = json_object_iter_next(removed, i)) {
+        struct stored_member member = {.index = m->index, .status = STORED_REMOVED};
+        text_copy(json_object_iter_key(i), member.id, sizeof member.id);
+        walk_stored_member(w, &member);
+    }
+    json_decref(all);
 }
 
 /* --- text --- */

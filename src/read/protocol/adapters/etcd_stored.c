@@ -118,10 +118,7 @@ static void snapshot_read(void *state, struct walk *w, struct stored_file *f)
     fact.index = pb_number(metadata, size, 2);
     fact.term = pb_number(metadata, size, 3);
     walk_file_fact(w, &fact);
-
-    const uint8_t *members = pb_find(metadata, size, 1, &length);
-    if (members)
-        etcd_members_loaded(state, w, fact.index, members, length);
+    etcd_members_loaded(state, w, snapshot, length);
 }
 
 /* --- the directory --- */
