@@ -101,7 +101,8 @@ static const struct arrow {
     {"doc", "source"},
     {"sections", "raft steps doc proof clues account hang cause verdict log program"},
     {"screen",
-     "incident steps sections doc conclude proof question clues account hang stall cause verdict raft source log"},
+     "incident steps sections doc conclude proof question clues promise account hang stall cause verdict raft source "
+     "log flow replay store"},
     {"describe", "question clients history screen sections conclude clues promise account hang stall cause verdict "
                  "autopsy raft states failure program"},
     {"answer", "describe screen sections doc conclude proof clues promise account hang stall cause verdict autopsy "

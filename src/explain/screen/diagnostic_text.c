@@ -96,12 +96,13 @@ static void header_print(const struct canvas *c, const struct diagnostic_place *
 {
     const size_t column = c->gutter + 1;
     char *label = p->is_folded && *p->label ? xasprintf(" (%s)", p->label) : xstrdup("");
-    char *place = xasprintf("%s:%u%s", p->name, p->frame.line, label);
     char *whole = xasprintf("%s:%u, in %s%s", p->name, p->frame.line, p->function, label);
     const bool has_room = *p->function && column + text_columns(whole) <= c->style.width;
+    const bool prefers_function = *p->function && *c->d->since; /* The facts of a stall say what happened there. */
+    char *place = prefers_function ? xasprintf("%s:%u, in %s", p->name, p->frame.line, p->function)
+                                   : xasprintf("%s:%u%s", p->name, p->frame.line, label);
     fprintf(c->out, "%*s--> ", (int)c->gutter - 3, "");
-    const bool needs_function = *p->function && *c->d->since && !p->is_test; /* It says more than the label's end. */
-    rows_print(c, has_room || needs_function ? whole : place, column, "", 1);
+    rows_print(c, has_room ? whole : place, column, "", 1);
     fputc('\n', c->out);
     free(whole);
     free(place);

@@ -2,6 +2,7 @@
 #include "account/account.h"
 #include "doc/draw.h"
 #include "screen/parts.h"
+#include "screen/repeats.h"
 #include "verdict/last_steps.h"
 
 #include <stdlib.h>
@@ -86,7 +87,13 @@ static void draw(void)
                               .failed_cluster = f.model->cluster};
     memset(&d, 0, sizeof d);
     diagnostic_title(&d, CLAIM_POSSIBLE, "failed");
-    diagnostic_add_facts(&d, &v);
+    static struct repeats repeats;
+    const struct explanation x = {&v, &account, .repeats = memset(&repeats, 0, sizeof repeats)};
+    repeats_of_messages(&repeats, &v);
+    if (verdict_has_stalled(&v))
+        diagnostic_add_stall(&d, &x, 0);
+    else
+        diagnostic_add_facts(&d, &x);
 
     size_t size;
     FILE *out = open_memstream(&screen, &size);
@@ -118,13 +125,24 @@ static void refusals_fold_and_outlast_heartbeats(void **state)
         facts_appended(&f, 0, 2, 1, 0, 0, HEARTBEAT, 0);
     }
     draw();
-    assert_shows("refuses (hint 1) (40 times)");
+    assert_shows("s2 stayed behind at index 1. s0 is the leader, term 1, log ends at 2 (term 1)");
     assert_shows("s2 follower 1 - ~1 (term 1)");
     assert_shows("s0 leader 1 s0 2 (term 1)");
-    assert_shows(
-        "s0 last sent s2 AppendEntries 2 after 1 (term 1) (try 40), then heartbeats; last got refusal (hint 1)");
+    assert_shows("s0 sent s2 AppendEntries 2 after 1 (term 1) (40 times)\n s2 refused all (hint 1)\n");
+    assert_shows("s0 sent s2 empty AppendEntries after 0 (term 0) (2,000 times)\n s2 accepted all\n");
     assert_null(strstr(screen, "s1@"));
     assert_null(strstr(screen, "sent s1"));
+}
+
+static void a_request_that_is_accepted_again_and_again_is_shown(void **state)
+{
+    (void)state;
+    facts_appended(&f, 0, 1, 1, 1, 1, ENTRIES({1, "b"}), 1);
+    for (int i = 0; i < 30; i++)
+        facts_appended(&f, 0, 2, 1, 1, 1, HEARTBEAT, 1);
+    draw();
+    assert_shows("s2 stayed behind at index 1.");
+    assert_shows("s0 sent s2 empty AppendEntries after 1 (term 1) (30 times)\n s2 accepted all (ack of 1)\n");
 }
 
 static void a_refusal_that_the_leader_ignores_is_shown(void **state)
@@ -136,7 +154,7 @@ static void a_refusal_that_the_leader_ignores_is_shown(void **state)
     facts_answer(&f, 2, 0, 1, false, 0);
     facts_tell(&f, 0, &(struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = 2, .time = MILLISECOND});
     draw();
-    assert_shows("gets refusal (hint 0) from s2");
+    assert_shows("s0 sent s2 AppendEntries 2 after 1 (term 1)\n s2 refused it (hint 0)\n");
     assert_shows("s2 follower 1 - - - -\n");
 }
 
@@ -147,7 +165,7 @@ static void a_silent_follower_is_shown(void **state)
         facts_sent(&f, 0, 1, 1, 1, 1, ENTRIES({1, "b"}), 1);
     draw();
     assert_shows("s1 follower 1 s0 ~1 (term 1)");
-    assert_shows("s0 last sent s1 AppendEntries 2 ");
+    assert_shows("s0 sent s1 AppendEntries 2 after 1 (term 1) (3 times)\n no reply of s1 was seen\n");
 }
 
 static void a_repaired_follower_and_a_message_on_its_way_are_not(void **state)
@@ -161,7 +179,7 @@ static void a_repaired_follower_and_a_message_on_its_way_are_not(void **state)
     facts_sent(&f, 0, 1, 1, 1, 1, ENTRIES({1, "b"}), 1);
     draw();
     assert_null(strchr(screen, '@'));
-    assert_null(strstr(screen, "last sent"));
+    assert_null(strstr(screen, " sent "));
 }
 
 static void a_crash_keeps_its_message_and_sender_while_the_others_go_on(void **state)
@@ -221,16 +239,23 @@ static void round_play(unsigned to, struct follower *follower, unsigned leaders_
 
 static void follower_check(unsigned node, const struct follower *follower)
 {
-    static const char *const signs[CONDUCTS] = {
-        [REFUSES] = "); last got refusal", [IS_DEAF] = "; no reply seen to ", [IS_IGNORED] = " s ago"};
     char text[100];
     snprintf(text, sizeof text, "\n s%u follower 1 %s ~%u (term 1) ", node, node == 1 ? "s0" : "-", follower->last);
     assert_shows(text);
 
-    snprintf(text, sizeof text, "s0 last sent s%u ", node);
-    const char *pair = strstr(screen, text);
-    const char *sign = signs[follower->conduct];
-    const bool is_right = sign ? pair && memmem(pair, strcspn(pair, "\n"), sign, strlen(sign)) : !pair;
+    snprintf(text, sizeof text, "s%u refused", node);
+    const bool refuses = strstr(screen, text);
+    snprintf(text, sizeof text, "no reply of s%u was seen", node);
+    const bool is_deaf = strstr(screen, text);
+    snprintf(text, sizeof text, "s%u ", node);
+    const char *rows = strstr(screen, "\n s0 sent ");
+    const bool is_named = rows && strstr(rows, text);
+
+    const bool expects[CONDUCTS] = {[WORKS] = !is_named,
+                                    [REFUSES] = refuses && !is_deaf,
+                                    [IS_DEAF] = is_deaf && !refuses,
+                                    [IS_IGNORED] = is_named && strstr(rows, " s ago")};
+    const bool is_right = expects[follower->conduct];
     if (!is_right)
         fail_msg("s%u has the conduct %d, but:\n%s", node, follower->conduct, screen);
 }
@@ -271,6 +296,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(refusals_fold_and_outlast_heartbeats),
+        TEST(a_request_that_is_accepted_again_and_again_is_shown),
         TEST(a_refusal_that_the_leader_ignores_is_shown),
         TEST(a_silent_follower_is_shown),
         TEST(a_repaired_follower_and_a_message_on_its_way_are_not),
