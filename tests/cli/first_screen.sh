@@ -116,7 +116,7 @@ cc -g -pthread -o mute mute.c
 cp "$1/tests/nodes/plain_server" plain
 simulate mute sh -c 'DRD_NODE=n1 ./mute & DRD_NODE=n2 ./plain listen 7002 log WARN "the cache is cold" serve 200 &
     sleep 1; timeout 5 ./plain get 7001; echo "FAIL: no answer"; exit 1'
-shows '^  n1  | opening the archive$' 'its main thread waits.*mute.c:14'
+shows '^  n1  | opening the archive$' 'the main thread has waited .* for a thread to end' 'mute.c:14, in main'
 ! grep -q 'cache is cold' screen || wrong "a line of a healthy node"
 
 # ---- no node stands out: only a check in the nodes' own process gets their steps ----

@@ -38,9 +38,13 @@ static const struct exchange_series *series_of(const struct pair *p)
     return p->state == EXCHANGE_UNANSWERED ? &p->exchange->unanswered : &p->exchange->sent;
 }
 
+/* The node has missed several of its usual intervals. */
 static bool has_ceased(const struct choice *c, const struct pair *p)
 {
-    return p->exchange->request.at.time + MAX(STALL_SHORTEST, (c->end - MIN(c->span.from, c->end)) / 2) <= c->end;
+    const struct exchange_series *sent = &p->exchange->sent;
+    const uint64_t last = p->exchange->request.at.time;
+    const uint64_t interval = sent->count > 1 ? (last - MIN(sent->first.time, last)) / (sent->count - 1) : 0;
+    return last + MAX(STALL_SHORTEST, EXCHANGE_TRIES * interval) <= c->end;
 }
 
 /* A leader that sends nothing at all to a member has abandoned it, even if its last request succeeded. */

@@ -95,11 +95,10 @@ static enum stalled_rank rank_of(const struct hangs *all, const struct hang *h, 
     const bool lasts = has_lasted(all, h, w);
     if (lasts && waits_for_partner(w))
         return STALLED_BLOCKED;
-    if (is_principal(h, w)) {
-        const bool is_stopped = h->is_awaited && all->is_cut_off;
-        const bool has_hung = (h->is_awaited || h->is_stuck) && lasts;
-        return is_stopped || has_hung ? STALLED_PRINCIPAL : STALLED_NOT;
-    }
+    const bool is_stopped = h->is_awaited && all->is_cut_off;
+    const bool has_hung = (h->is_awaited || h->is_stuck) && lasts;
+    if ((is_stopped || has_hung) && is_principal(h, w))
+        return STALLED_PRINCIPAL;
     if (!all->is_stall)
         return STALLED_NOT;
 
@@ -110,9 +109,9 @@ static enum stalled_rank rank_of(const struct hangs *all, const struct hang *h, 
         return STALLED_NOT;
     if (w->kind == WAIT_JOIN || w->kind == WAIT_GROUP)
         return STALLED_SINCE;
-    if (is_own && w->kind != WAIT_IO && !is_usual(all, w))
-        return STALLED_SINCE;
-    return is_own && !is_usual(all, w) ? STALLED_IDLE : STALLED_NOT;
+    if (!is_own || is_usual(all, w))
+        return STALLED_NOT;
+    return w->kind == WAIT_IO || w->kind == WAIT_SLEEP ? STALLED_IDLE : STALLED_SINCE;
 }
 
 /* Later waiters often only queue behind the first. */
