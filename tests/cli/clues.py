@@ -1,7 +1,7 @@
 """A cluster that speaks no Raft, and a test that fails it.
 
 clues.py SCENE          the test
-clues.py --id N ...     a server; it reads N.conf, and obeys the lines on its standard input
+clues.py --id N ...     a server; it obeys the lines on its standard input
 """
 import fcntl
 import mmap
@@ -20,8 +20,6 @@ def accept(listener, held, accepted):
 
 
 def serve(name):
-    with open(name + ".conf") as conf:
-        conf.read()
     listener = socket.create_server(("127.0.0.1", 0))
     errors = os.dup(2)
     held = []
@@ -66,10 +64,8 @@ def serve(name):
 
 
 class Node:
-    def __init__(self, name, identity=None, *options, conf="quota = 100\n"):
-        with open(name + ".conf", "w") as out:
-            out.write(conf)
-        self.process = subprocess.Popen([sys.executable, "-S", __file__, "--id", identity or name, *options],
+    def __init__(self, name, *options):
+        self.process = subprocess.Popen([sys.executable, "-S", __file__, "--id", name, *options],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                         text=True, env={**os.environ, "DRD_NODE": name})
         self.port = int(self.process.stdout.readline())
@@ -95,7 +91,7 @@ class Node:
 def test(scene):
     nodes = [Node("n1"), Node("n2")]
     if scene == "settings":
-        nodes.append(Node("n3", "n2", f"--advertise=127.0.0.1:{nodes[0].port}", conf="quota = 7\n"))
+        nodes.append(Node("n3", f"--advertise=127.0.0.1:{nodes[0].port}"))
     else:
         nodes.append(Node("n3"))
     n1, n2, n3 = nodes

@@ -59,9 +59,7 @@ explain launcher.drd
 says 'n1 exited with status 1: the directory belongs to another member'
 
 explain settings.drd
-says 'n2 and n3 have the same identity: --id n2'
-says 'n3 has --advertise [0-9.:]*, but does not listen on [0-9.:]*\. n1 listens there'
-says 'n3 has quota = 7\. n1 and n2 have quota = 100'
+says 'n3 has --advertise=[0-9.:]*, but does not listen on [0-9.:]*\. n1 listens there'
 
 explain minority.drd
 says 'POSSIBLE n1 is only 1 of the 3 nodes that were seen\. A majority of those is 2'

@@ -1,7 +1,7 @@
 """A store that speaks HTTP, lines and a binary protocol, and its clients.
 
 slow.py serve DIRECTORY     the server; it prints its port
-slow.py SCENE [PORT]        the test; it starts its own servers unless it has a port
+slow.py SCENE               the test; it starts its own server
 """
 import fcntl
 import os
@@ -83,12 +83,11 @@ def stop(name):
     os.waitpid(servers.pop(name), 0)
 
 
-def finish(message=None):
-    if message:
-        print("FAIL:", message, flush=True)
+def finish(message):
+    print("FAIL:", message, flush=True)
     for name in list(servers):
         stop(name)
-    sys.exit(1 if message else 0)
+    sys.exit(1)
 
 
 def dial(port):
@@ -128,9 +127,11 @@ def lock(port):
         ask(client, binary(PUT, number, b"guarded"))
     with open("n1.lock", "w") as held:
         fcntl.flock(held, fcntl.LOCK_EX)
+        begin = time.monotonic()
         client.send(binary(PUT, 10, b"guarded"))
         time.sleep(1.5)
     client.recv(4096)
+    finish(f"a write took {time.monotonic() - begin:.3f} s")
 
 
 def lost(port):
@@ -158,10 +159,10 @@ def waits(port):
     ask(first, http("POST /first"), 10)
     ask(client, http("POST /announce"))
     poller.recv(4096)
+    finish("a value is wrong")
 
 
 if sys.argv[1] == "serve":
     serve(sys.argv[2])
 else:
-    globals()[sys.argv[1]](int(sys.argv[2]) if len(sys.argv) > 2 else start("n1"))
-    finish()
+    globals()[sys.argv[1]](start("n1"))

@@ -348,25 +348,6 @@ EOT
 says 'n1 cannot connect to 127.0.0.1:7008'
 says 'n2 cannot connect to 127.0.0.1:7009'
 
-# In the simulator, every address is local. The address for clients may well be a loopback address.
-cat >announce.py <<'EOT'
-import socket, sys, time
-listener = socket.create_server(("0.0.0.0", int(sys.argv[1])))
-time.sleep(0.1)
-peer = socket.create_connection(("192.0.2.1", int(sys.argv[2])))
-peer.send(b"hello")
-accepted = listener.accept()[0]
-accepted.recv(5)
-time.sleep(1)
-EOT
-scene announced <<'EOT'
-peer() { name=$1; shift; DRD_NODE=$name /usr/bin/python3 -S announce.py "$@" --advertise-client 127.0.0.1:80 & }
-for address in 192.0.2.1 127.0.0.1; do peer n1 7001 7002 --advertise $address; peer n2 7002 7001 --advertise 192.0.2.1; wait; done
-fail "n1 is no member"
-EOT
-says '^POSSIBLE .* n1 announces the loopback address 127.0.0.1 .*Before its restart it announced 192.0.2.1'
-never 'n2 announces'
-
 # The reason of a Go error comes after the dump of a structure.
 scene dump <<'EOT'
 node n1 log FATAL "cannot join {Members:[$(seq -f '{ID:%g Name:peer}' 40 | tr '\n' ' ')]}: no member has this URL" exit 1

@@ -86,14 +86,11 @@ echo "$fingerprint" >known.txt
 expect 0 "$drd" triage --no-cache --known known.txt linked.drd
 
 # Trouble that ended long before the failure is a possible cause.
-for scene in frozen:n1 follower:n3; do
-    rm -f past.drd
-    expect 1 env STALL="${scene%:*}" STATUS=1 MESSAGE='the key is gone' "$drd" simulate -o past.drd -- sh "$workload" "$build"
-    expect 0 "$drd" explain --no-source --no-passing past.drd
-    says "^\(POSSIBLE\)\?  *${scene#*:} \(was blocked for\|waited\) [23]\.[0-9] s"
-    [ $scene = follower:n3 ] || says '^STALL  *n1, leader of term 2, lost its leadership between'
-    [ "$(grep -c '^CAUSE\|^POSSIBLE' out)" = 1 ] && says '^POSSIBLE' || wrong "$scene: not exactly one POSSIBLE"
-done
+expect 1 env STALL=frozen STATUS=1 MESSAGE='the key is gone' "$drd" simulate -o past.drd -- sh "$workload" "$build"
+expect 0 "$drd" explain --no-source --no-passing past.drd
+says "^\(POSSIBLE\)\?  *n1 \(was blocked for\|waited\) [23]\.[0-9] s"
+says '^STALL  *n1, leader of term 2, lost its leadership between'
+[ "$(grep -c '^CAUSE\|^POSSIBLE' out)" = 1 ] && says '^POSSIBLE' || wrong "not exactly one POSSIBLE"
 
 expect 1 env STALL=shrunk STATUS=1 MESSAGE='the key is gone' "$drd" simulate -o shrunk.drd -- sh "$workload" "$build"
 expect 0 "$drd" explain --no-source --no-passing shrunk.drd

@@ -89,7 +89,7 @@ static const struct arrow {
     {"promise", "account fingerprint stall cause verdict history raft copies incident failure log protocol flow "
                 "simulate store"},
     {"clients", "verdict history code values tracer flow store"},
-    {"clues", "promise account stall verdict diff history raft incident failure protocol store trace"},
+    {"clues", "promise account stall verdict raft incident failure protocol store trace"},
     {"question", "clients program promise account stall cause verdict why copies flow replay store"},
     {"proof", "fingerprint verdict store"},
     {"conclude",
@@ -99,7 +99,7 @@ static const struct arrow {
     {"diff", "steps simulate replay raft protocol flow store trace"},
     {"changes", "verdict raft source syntax values probe tracer suite program store trace"},
     {"doc", "source"},
-    {"sections", "raft steps doc proof clues account hang cause verdict log program"},
+    {"sections", "raft steps doc proof account hang cause verdict log program"},
     {"screen",
      "incident steps sections doc conclude proof question clues account hang stall cause verdict raft source log"},
     {"describe", "question clients history screen sections conclude clues promise account hang stall cause verdict "

@@ -5,7 +5,6 @@
 #include "autopsy/report.h"
 #include "cause/cause.h"
 #include "cause/inside.h"
-#include "clues/stale_lead.h"
 #include "conclude/failed_tests.h"
 #include "describe/beside.h"
 #include "promise/exhaustion.h"
@@ -385,7 +384,6 @@ void explanation_json(const struct explanation *x, const struct diagnostic *d, s
     hangs_json(v->hangs, j);
     excerpts_json(&v->excerpts, j);
     states_json(v, j);
-    stale_lead_json(v, j);
     json_causes(j, v);
     if (v->proof) {
         jw_key(j, "proof");

@@ -355,7 +355,6 @@ void command_sections(struct doc *d, const struct explanation *x)
 
     promise_leads_section(d, v->promise);
     states_lead_section(d, v);
-    stale_read_section(d, v);
     if (has_tested_cause) {
         if (stalls_failure(v->stalls) || !x->is_short)
             stall_sections(d, v, NULL);

@@ -11,12 +11,10 @@ static const struct {
 } clue_names[CLUE_SECTIONS] = {
     [CLUE_CAUSE] = {SECTION_CAUSE, CLAIM_SEEN, "likely"},
     [CLUE_POSSIBLE] = {SECTION_POSSIBLE, CLAIM_POSSIBLE, "possible"},
-    [CLUE_ENTRIES] = {SECTION_POSSIBLE, CLAIM_POSSIBLE, "entries"},
     [CLUE_SLOW] = {SECTION_SLOW, CLAIM_POSSIBLE, "slow"},
     [CLUE_SAID] = {SECTION_SAID, CLAIM_POSSIBLE, "said"},
     [CLUE_WARNINGS] = {SECTION_SAID, CLAIM_POSSIBLE, "warnings"},
     [CLUE_ADDRESSES] = {SECTION_POSSIBLE, CLAIM_POSSIBLE, "addresses"},
-    [CLUE_PEERS] = {SECTION_POSSIBLE, CLAIM_POSSIBLE, "settings"},
 };
 
 /* ---- the first screen ---- */
@@ -93,6 +91,10 @@ void clues_json(const struct clues *all, struct json_writer *j)
         jw_key(j, clue_names[i].key);
         reasons_json(&all->section[i], clue_names[i].evidence, j);
     }
+    jw_put_array(j, "entries"); /* Scripts may read these keys of earlier releases. */
+    jw_end(j);
+    jw_put_array(j, "settings");
+    jw_end(j);
     jw_end(j);
     if (all->templates_left_out || all->incidents_left_out)
         jw_put_uint(j, "clues_left_out", all->templates_left_out + all->incidents_left_out);

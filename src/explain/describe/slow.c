@@ -1,5 +1,4 @@
 /* A slow request. It is what failed the test, and what its server did meanwhile is only a possible reason for that. */
-#include "account/account.h"
 #include "describe/describe.h"
 #include "screen/parts.h"
 #include "verdict/names.h"
@@ -11,17 +10,14 @@ static void slow_screen(struct diagnostic *d, const struct explanation *x, const
     verdict_short_reasons(v, &v->clues->section[CLUE_SLOW], &renamed);
     for (struct reason_line line = {0}; reasons_next_line(&renamed, &line);) {
         const enum reason_kind kind = renamed.item[line.first].kind;
-        const bool rules_out =
-            kind == REASON_COMMITS_IN_TIME || kind == REASON_NO_ELECTION || kind == REASON_NOTHING_MEANWHILE;
         if (!line.first)
             diagnostic_title(d, CLAIM_SEEN, "%s", line.text);
         else if (kind != REASON_SAID) /* A log line has only its time in common with the request. */
-            diagnostic_note(d, rules_out ? NOTE_EVIDENCE : NOTE_POSSIBLE, "%s", line.text);
+            diagnostic_note(d, NOTE_POSSIBLE, "%s", line.text);
     }
     if (*claim->stop)
         d->stop_label = "stop at the request";
     reasons_fini(&renamed);
-    d->is_warning = !v->account->failed;
     d->names_nodes = true;
     diagnostic_add_exit_files(d, x);
 }

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "account/helpers.h"
-#include "clues/stale_lead.h"
 #include "hang/hang.h"
 #include "program/helper.h"
 #include "sections/diagnosis_words.h"
@@ -189,32 +188,6 @@ void timeline_section(struct doc *d, const struct key_events *k)
         struct doc_row *row = doc_line(d, "%s", e->text);
         row->lead = xasprintf("%c%6.*f s  ", e->is_failure ? '>' : ' ', seconds < 999.99 ? 2 : 0, seconds);
     }
-}
-
-static void request_say(struct doc *d, const struct verdict *v, const struct http_quote *q, bool is_read)
-{
-    char value[HTTP_QUOTE], event[STALE_LEAD_EVENT];
-    const char *verb = is_read ? "returned" : "wrote";
-    size_t length = strlen(q->value);
-    while (length && q->value[length - 1] == '\n')
-        length--;
-    doc_say(d, DOC_PLAIN, stale_lead_event(v, q, event), "%s", q->request);
-    if (q->status == 404)
-        doc_append(d, " %s 404", verb);
-    else if (length || is_read)
-        doc_append(d, " %s %s", verb, text_quote(q->value, length, value, sizeof value));
-}
-
-void stale_read_section(struct doc *d, const struct verdict *v)
-{
-    if (!v->stale_read)
-        return;
-
-    doc_section(d, SECTION_POSSIBLE);
-    doc_line(d, "likely a stale read: it began after this write was acknowledged, and missed it");
-    request_say(d, v, &v->stale_read->missed_write, false);
-    request_say(d, v, &v->stale_read->read, true);
-    doc_line(d, "A node must confirm its leadership and apply what is committed before it reads.");
 }
 
 bool obstacle_row(struct doc *d, const struct explanation *x)

@@ -18,7 +18,6 @@ void holds_section(struct doc *d, const struct account *a);
 void asked_section(struct doc *d, const struct account *a);
 void passing_section(struct doc *d, const struct account *a);
 void timeline_section(struct doc *d, const struct key_events *k);
-void stale_read_section(struct doc *d, const struct verdict *v);
 /* If this machine cannot replay the run, adds the reason and returns true. */
 bool obstacle_row(struct doc *d, const struct explanation *x);
 /* Adds a row with the command that stops a debugger at an event, or with the reason why it cannot work. */

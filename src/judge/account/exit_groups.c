@@ -159,7 +159,6 @@ static void entry_settle(struct exit_group *g, const struct applying *first, siz
         g->entry.index = 0;
 }
 
-/* An exit with a stack trace through apply code has a clue of its own. */
 static void entries_find(struct exit_groups *all, const struct conclusion_run *run)
 {
     struct applying question[EXIT_GROUPS_SHOWN * APPLIERS_ASKED];
@@ -167,8 +166,7 @@ static void entries_find(struct exit_groups *all, const struct conclusion_run *r
     const struct node_exit *exit[EXIT_GROUPS_SHOWN * APPLIERS_ASKED];
     size_t count = 0;
     for (struct exit_group *g = all->item; g < all->item + all->count; g++) {
-        if (!exit_group_is_shown(all, g) || g->first->was_applying || g->first->stop_signal ||
-            is_about_resources(g->first))
+        if (!exit_group_is_shown(all, g) || g->first->stop_signal || is_about_resources(g->first))
             continue;
         const size_t end = count + APPLIERS_ASKED;
         for (const struct node_exit *x = g->first; x <= g->last && count < end; x++) {

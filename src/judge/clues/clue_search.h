@@ -15,40 +15,25 @@ struct clue_search {
     size_t nodes;
     bool has_no_test; /* the run is merged or live, or its servers were stopped */
     uint64_t onset; /* ns: when the complaints began that last to the end; 0: there are none. clues_add_said sets it */
-    struct clue_versions *versions; /* clues_add_versions sets it */
     struct clues *out;
 };
 
 /* Whether the cause of a stall reports this incident, or has this text or its beginning. */
 bool clue_is_in_stall(const struct clue_search *s, const struct incident *i, const char *text);
-/* The stall that has a link to the failure, or NULL; and whether its cause reports this incident. */
+/* The stall that has a link to the failure, or NULL. */
 const struct stall *clue_linked_stall(const struct clue_search *s);
-bool clue_is_in_linked_stall(const struct clue_search *s, const struct incident *i);
-bool clue_has_stall_cause(const struct clue_search *s);                                /* a stall has a class */
 bool clue_are_peers(const struct incident_server *a, const struct incident_server *b); /* they run one program */
 /* The next "host:port" in a text, from *text on. False: there is none. */
 bool clue_next_address(const char **text, char out[FLOW_ADDRESS_MAX]);
 /* The socket that listened on the address, as a process sees it. NULL: there was none. */
 const struct incident *clue_address_owner(const struct clue_search *s, const struct store_process *viewer,
                                           const char *address);
-/* "--expect=5", "expect = 5", "EXPECT=5". The caller frees it. */
-char *clue_setting_text(const struct incident_setting *setting);
 
-/* Whether the versions of two nodes say all about their programs, so that the paths do not matter. If `other` is
- * `node`, the question is about its previous start. */
-bool clue_versions_are_compared(const struct clue_search *s, size_t node, size_t other);
-void clue_versions_free(struct clue_versions *all); /* accepts NULL */
-
-void clues_add_versions(struct clue_search *s, const struct conclusion_run *run); /* before clues_add_peers */
-void clues_add_applying(const struct clue_search *s, const struct conclusion_run *run);
-void clues_add_scheme(const struct clue_search *s);
+void clues_add_slow(struct conclusion *c, const struct conclusion_run *run, struct clues *out);
 void clues_add_test_said(const struct clue_search *s); /* for a test with all nodes inside it */
 void clues_add_said(struct clue_search *s);
 void clues_add_crash(const struct clue_search *s, const struct conclusion_run *run);
 void clues_add_likely(const struct clue_search *s, const struct conclusion_run *run);
-void clues_add_entries(const struct clue_search *s, const struct conclusion_run *run);
-void clues_add_announced(const struct clue_search *s, const struct conclusion_run *run);
 void clues_add_addresses(const struct clue_search *s);
-void clues_add_peers(const struct clue_search *s);
 
 #endif

@@ -6,12 +6,10 @@
 
 #include "account/account.h"
 #include "clues/clue_search.h"
-#include "clues/slow.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/member_ids.h"
-#include "verdict/usage_reasons.h"
 
 static const struct stalls *stalls_with_causes(const struct conclusion *c)
 {
@@ -35,21 +33,10 @@ bool clue_is_in_stall(const struct clue_search *s, const struct incident *i, con
     return false;
 }
 
-bool clue_has_stall_cause(const struct clue_search *s)
-{
-    const struct stalls *stalls = stalls_with_causes(s->conclusion);
-    return stalls && stalls->item[0].class;
-}
-
 const struct stall *clue_linked_stall(const struct clue_search *s)
 {
     const struct stalls *stalls = stalls_with_causes(s->conclusion);
     return stalls && stalls->item[0].evidence != CLAIM_POSSIBLE ? stalls->item : NULL;
-}
-
-bool clue_is_in_linked_stall(const struct clue_search *s, const struct incident *i)
-{
-    return clue_linked_stall(s) && reasons_report(&clue_linked_stall(s)->cause, i);
 }
 
 /* The length of a program's name without the version that "etcd-3.2", "etcd_v3.3" or "etcd.old" has. */
@@ -131,37 +118,6 @@ static void lone_server_quote(const struct clue_search *s)
     clues_add_said(&lone);
 }
 
-/* A node may run out of something without holding up Raft. Other nodes have then often the same trouble. */
-static void usages_add(const struct clue_search *s)
-{
-    const struct stalls *stalls = stalls_with_causes(s->conclusion);
-    const bool has_timed_out = s->conclusion->failure.command.end == FAILURE_END_TIMEOUT;
-    for (enum usage_kind kind = 0; kind < USAGE_KINDS; kind++) {
-        const struct usage *latest = NULL;
-        bool is_reported = false;
-        for (const struct usage *u = s->incidents->usage; u < s->incidents->usage + s->incidents->usages; u++) {
-            /* The recorder kills what is left at a timeout, and after the command's end. */
-            const bool may_be_cleanup = kind == USAGE_MEMORY && (has_timed_out || u->last > s->incidents->end);
-            if (u->kind != kind || u->at.time > s->incidents->end || may_be_cleanup)
-                continue;
-            latest = latest && latest->last >= u->last ? latest : u;
-            is_reported |=
-                reasons_report(&s->out->section[CLUE_CAUSE], u) || (stalls && reasons_report(&stalls->item->cause, u));
-        }
-        if (!is_reported)
-            usage_add(&s->out->section[CLUE_POSSIBLE], latest, 0);
-    }
-}
-
-/* The finding may also be the stale read that followed. */
-static bool is_applied_differently(const struct verdict *v)
-{
-    if (!v->finding)
-        return false;
-    const enum raft_class class = v->cause.rule_break ? v->cause.rule_break->class : RAFT_T00;
-    return v->finding->is_of_databases || v->key_difference.finding || class == RAFT_T23 || class == RAFT_T24;
-}
-
 /* Without a symptom, the clues must show one themselves. */
 static void trouble_search(struct conclusion *c, const struct conclusion_run *run, bool has_symptom, struct clues *out)
 {
@@ -170,32 +126,20 @@ static void trouble_search(struct conclusion *c, const struct conclusion_run *ru
     nodes_list(&s);
     const bool has_violation = verdict_violation(&c->verdict);
     const bool is_unexplained = !has_violation && (has_symptom || !had_leader(c));
-    /* Raft explains how databases came to differ, but not why one node applied an entry differently. */
-    if (is_unexplained || is_applied_differently(&c->verdict))
-        clues_add_versions(&s, run);
     clues_add_said(&s);
     lone_server_quote(&s);
     out->incidents_left_out = s.incidents->left_out;
     if (is_unexplained) {
         clues_add_crash(&s, run);
-        clues_add_applying(&s, run);
-        clues_add_scheme(&s);
         clues_add_likely(&s, run);
-        usages_add(&s);
-        clues_add_entries(&s, run);
-        clues_add_announced(&s, run);
         clues_add_addresses(&s);
-        clues_add_peers(&s);
-    } else if (!has_violation && s.onset) {
-        usages_add(&s);
     }
-    clue_versions_free(s.versions);
 
     const bool shows_symptom = s.onset || s.out->section[CLUE_CAUSE].count || s.out->section[CLUE_POSSIBLE].count;
     for (size_t i = 0; !has_symptom && !shows_symptom && i < CLUE_SECTIONS; i++) {
         if (i != CLUE_SLOW)
             reasons_fini(&out->section[i]);
-        out->versions = out->leads = out->hidden[i] = 0;
+        out->leads = out->hidden[i] = 0;
     }
 }
 
@@ -211,7 +155,7 @@ struct clues *clues_find(struct conclusion *c, const struct conclusion_run *run)
         reasons_init(&all->section[i], run->process, run->processes,
                      store_processes_begin(run->process, run->processes));
     if (!verdict_violation(&c->verdict))
-        slow_explain(c, run, all);
+        clues_add_slow(c, run, all);
     /* Without a test, nothing says whether the servers work. Raft may not show it either. */
     if (has_symptom || has_no_test(c, run))
         trouble_search(c, run, has_symptom, all);

@@ -12,22 +12,19 @@ struct conclusion_run;
 enum clue_section {
     CLUE_CAUSE,     /* if Raft shows no cause: what a node accessed when it crashed, or what held up its answer */
     CLUE_POSSIBLE,  /* the same without a link to the failure; or too few nodes are up */
-    CLUE_ENTRIES,   /* the log entries about a name in the failure */
-    CLUE_SLOW,      /* the slowest request, and what its server did meanwhile */
+    CLUE_SLOW,      /* the slow request that the failure is about, and what its server did meanwhile */
     CLUE_SAID,      /* what the nodes complained about, and their new lines */
     CLUE_WARNINGS,  /* all their other warnings, which continue CLUE_SAID */
-    CLUE_ADDRESSES, /* addresses and ids that do not fit together */
-    CLUE_PEERS,     /* how a node's settings differ from those of its peers, or of its earlier start */
+    CLUE_ADDRESSES, /* addresses that are advertised or dialled, and that the right node does not listen on */
     CLUE_SECTIONS
 };
 
 struct clues {
     struct reasons section[CLUE_SECTIONS];
-    bool is_slow_headline; /* The slow request failed the test, or it is worth a warning about a run that passed. */
-    size_t versions;       /* The first reasons of CLUE_PEERS are about versions. */
-    bool explains_stall;   /* CLUE_CAUSE says why the cause of the stall came about, if there is a stall. */
-    size_t leads;          /* So many lines at the top of CLUE_SAID stand out. */
-    size_t hidden[CLUE_SECTIONS];                  /* lines at the end of a section that a short report only counts */
+    bool is_slow_headline;        /* The slow request failed the test. */
+    bool explains_stall;          /* CLUE_CAUSE says why the cause of the stall came about, if there is a stall. */
+    size_t leads;                 /* So many lines at the top of CLUE_SAID stand out. */
+    size_t hidden[CLUE_SECTIONS]; /* lines at the end of a section that a short report only counts */
     size_t templates_left_out, incidents_left_out; /* of a long run, to bound the memory */
 };
 

@@ -1,10 +1,12 @@
-/* What each node advertises, listens on, dials and is seen as, and where these do not fit together. */
+/* What each node advertises, listens on and dials, and where these do not fit together. */
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "clues/clue_search.h"
 #include "trace/numbers.h"
+#include "util/alloc.h"
+#include "util/text.h"
 #include "util/units.h"
 
 #define DIGITS "0123456789"
@@ -53,7 +55,7 @@ const struct incident *clue_address_owner(const struct clue_search *s, const str
 }
 
 /* Compares in lower case, and without the signs that part words. */
-static bool name_has(const char *name, const char *const *parts, bool as_ending)
+static bool name_has(const char *name, const char *const *parts)
 {
     char plain[128];
     size_t length = 0;
@@ -63,12 +65,7 @@ static bool name_has(const char *name, const char *const *parts, bool as_ending)
     }
     plain[length] = '\0';
 
-    for (; *parts; parts++) {
-        const size_t size = strlen(*parts);
-        if (as_ending ? length >= size && !strcmp(plain + length - size, *parts) : strstr(plain, *parts) != NULL)
-            return true;
-    }
-    return false;
+    return text_mentions_any(plain, parts);
 }
 
 /* ---- advertised ---- */
@@ -90,63 +87,17 @@ static bool add_advertised(const struct clue_search *s, const struct incident_se
     for (const struct incident_setting *x = node->setting; x < node->setting + node->settings; x++) {
         char address[FLOW_ADDRESS_MAX];
         const char *rest = x->value;
-        if (!name_has(x->name, own, false) || !clue_next_address(&rest, address) || listens_on(s, node, address))
+        if (!name_has(x->name, own) || !clue_next_address(&rest, address) || listens_on(s, node, address))
             continue;
 
         const struct incident *owner = clue_address_owner(s, node->process, address);
         const bool is_other = owner && !incident_is_of(owner, node->process->node);
-        char *text = clue_setting_text(x);
+        char *text = xasprintf("`%s%s%s`", x->name, x->separator, x->value);
         reasons_add(&s->out->section[CLUE_ADDRESSES], (struct reason){.kind = REASON_FOREIGN_ADVERTISED,
                                                                       .node = node->process->node,
                                                                       .text = address,
                                                                       .detail = text,
                                                                       .peer = is_other ? owner->process->node : NULL});
-        free(text);
-        return true;
-    }
-    return false;
-}
-
-/* ---- ids ---- */
-
-static bool is_identity(const struct incident_setting *x)
-{
-    static const char *const endings[] = {"nodeid", "nodename", "serverid", "servername", "brokerid", "memberid",
-                                          "myid",   "raftid",   "etcdname", "selfaddr",   NULL};
-    const char *bare = x->name + strspn(x->name, "-");
-    const bool is_bare =
-        x->origin == INCIDENT_FROM_ARGUMENT && (!strcmp(bare, "id") || !strcmp(bare, "name") || !strcmp(bare, "node"));
-    return *x->value && (is_bare || name_has(x->name, endings, true)) && !strcasestr(x->name, "tls");
-}
-
-static bool has_setting(const struct incident_server *node, const struct incident_setting *like)
-{
-    for (const struct incident_setting *x = node->setting; x < node->setting + node->settings; x++) {
-        if (x->key == like->key && x->digest == like->digest)
-            return true;
-    }
-    return false;
-}
-
-static bool add_same_identity(const struct clue_search *s, size_t first)
-{
-    struct reasons *out = &s->out->section[CLUE_ADDRESSES];
-    const struct incident_server *node = s->node[first];
-    for (const struct incident_setting *x = node->setting; x < node->setting + node->settings; x++) {
-        const char *name[CLUE_NODES];
-        size_t count = 0;
-        for (size_t i = first; i < s->nodes && is_identity(x); i++) {
-            const struct incident *end = incidents_end_of(s->incidents, node->process);
-            const bool is_successor = end && end->at.time < s->node[i]->start;
-            if (i == first || (clue_are_peers(node, s->node[i]) && !is_successor && has_setting(s->node[i], x)))
-                name[count++] = s->node[i]->process->node;
-        }
-        if (count < 2)
-            continue;
-
-        char *text = clue_setting_text(x);
-        reasons_add(
-            out, (struct reason){.kind = REASON_SAME_IDENTITY, .nodes = reasons_names(out, name, count), .text = text});
         free(text);
         return true;
     }
@@ -219,41 +170,13 @@ static bool add_dialled(const struct clue_search *s, const struct incident *firs
     return true;
 }
 
-/* ---- seen as the source ---- */
-
-static void add_translation(const struct clue_search *s)
-{
-    struct reasons *out = &s->out->section[CLUE_ADDRESSES];
-    const struct incident *first = NULL;
-    const char *name[CLUE_NODES];
-    size_t nodes = 0;
-    uint64_t count = 0;
-    for (const struct incident *i = NULL; (i = incidents_next(s->incidents, i, INCIDENT_CONNECTED, NULL));) {
-        if (!*i->detail || !i->is_server || (first && strcmp(i->detail, first->detail) != 0))
-            continue;
-        first = first ? first : i;
-        count += i->count;
-        if (nodes < CLUE_NODES)
-            name[nodes++] = i->process->node;
-    }
-    if (first)
-        reasons_add(out, (struct reason){.kind = REASON_TRANSLATED,
-                                         .at = first->at,
-                                         .count = count,
-                                         .nodes = reasons_names(out, name, nodes),
-                                         .text = first->detail});
-}
-
 void clues_add_addresses(const struct clue_search *s)
 {
     size_t lines = 0;
     for (size_t i = 0; i < s->nodes && lines < LINES_MOST; i++) {
-        const bool is_reported = reasons_report(&s->out->section[CLUE_ADDRESSES], s->node[i]);
-        if (!is_reported && s->node[i]->listens && !incidents_end_of(s->incidents, s->node[i]->process))
+        if (s->node[i]->listens && !incidents_end_of(s->incidents, s->node[i]->process))
             lines += add_advertised(s, s->node[i]);
     }
-    for (size_t i = 0; i < s->nodes && !add_same_identity(s, i); i++)
-        continue;
 
     lines = 0;
     for (const struct incident *i = NULL;
@@ -262,5 +185,4 @@ void clues_add_addresses(const struct clue_search *s)
         if (is_of_node && is_in_vain(s, i) && !clue_is_in_stall(s, i, i->text))
             lines += add_dialled(s, i);
     }
-    add_translation(s);
 }

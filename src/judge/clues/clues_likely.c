@@ -3,7 +3,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "account/account.h"
 #include "clues/clue_search.h"
 #include "stall/link.h"
 #include "stall/stall.h"
@@ -11,8 +10,6 @@
 #include "verdict/activity_reasons.h"
 
 #define LAST_PERIOD (5 * SECOND) /* before the end, in which a node's activity is examined */
-#define LONG_CALL (2 * SECOND)   /* a busy machine seldom delays a file call this long */
-#define LONG_CALLS_MOST 2
 
 /* The nodes that run one program and dial each other. */
 struct cluster {
@@ -182,29 +179,10 @@ static bool is_routine(const struct activity *a)
     const bool serves_client =
         i->kind == INCIDENT_BLOCKED && i->target == INCIDENT_ON_CONNECTION && !i->other_is_server;
     const bool is_over = i->kind == INCIDENT_BLOCKED && i->until != INCIDENT_NEVER;
-    return serves_client || is_over || (i->kind == INCIDENT_CALL_RETRIED && i->error == ENOENT);
+    return serves_client || is_over;
 }
 
-/* A node that waits for the file of its state machine still takes part in Raft, so no stall and no election shows it.
- */
-static void add_raft_progress(const struct clue_search *s, const struct activity *a, struct reasons *out)
-{
-    const struct conclusion *c = s->conclusion;
-    if (a->state != ACTIVITY_BLOCKED || a->incident->target != INCIDENT_ON_FILE)
-        return;
-    for (const struct progress_cluster *p = c->progress.cluster; p < c->progress.cluster + c->progress.clusters; p++) {
-        for (size_t i = 0; p->commit_time > a->incident->at.time + SECOND / 2 && i < p->members; i++) {
-            if (p->member[i].held < p->commit || strcmp(c->model->node[p->member[i].node].name, a->node) != 0)
-                continue;
-            reasons_add(out,
-                        (struct reason){
-                            .kind = REASON_RAFT_WENT_ON, .node = a->node, .index = p->commit, .from = p->commit_time});
-            return;
-        }
-    }
-}
-
-static bool add_held_nodes(const struct clue_search *s, const struct conclusion_run *run)
+static void add_held_nodes(const struct clue_search *s, const struct conclusion_run *run)
 {
     const uint64_t end = s->incidents->end;
     for (size_t i = 0; i < s->nodes; i++) {
@@ -220,9 +198,7 @@ static bool add_held_nodes(const struct clue_search *s, const struct conclusion_
         const bool is_linked = link_of_node(s->conclusion, run, name, a.incident->at.time) != LINK_NONE;
         struct reasons *out = &s->out->section[is_linked ? CLUE_CAUSE : CLUE_POSSIBLE];
         activity_follow(out, s->incidents, name, period, 0);
-        add_raft_progress(s, &a, out);
     }
-    return s->out->section[CLUE_CAUSE].count || s->out->section[CLUE_POSSIBLE].count;
 }
 
 static bool has_stall_at_end(const struct conclusion *c)
@@ -235,98 +211,14 @@ static bool has_stall_at_end(const struct conclusion *c)
     return false;
 }
 
-/* When all nodes had come up. */
-static uint64_t time_of_setup(const struct clue_search *s)
-{
-    uint64_t latest = 0;
-    for (size_t i = 0; i < s->nodes; i++) {
-        const struct incident *listen = incidents_next(s->incidents, NULL, INCIDENT_LISTEN, s->node[i]->process->node);
-        latest = MAX(latest, listen ? listen->at.time : 0);
-    }
-    return latest;
-}
-
-/* The end of a node explains the complaints after it better than a program that the test ran. */
-static bool follows_end(const struct clue_search *s)
-{
-    const uint64_t setup = time_of_setup(s);
-    for (const struct incident *i = NULL; (i = incidents_next(s->incidents, i, INCIDENT_END, NULL));) {
-        if (i->at.time >= setup && i->at.time <= s->onset && i->until > s->onset)
-            return true;
-    }
-    return false;
-}
-
-/* How long a server waited in a file call that has returned. 0: the incident is something else. */
-static uint64_t past_wait(const struct incidents *all, const struct incident *i)
-{
-    if (i->kind == INCIDENT_SLOW_SYNC)
-        return i->duration;
-    const bool is_on_file = i->kind == INCIDENT_BLOCKED && i->target == INCIDENT_ON_FILE && i->call >= 0 && *i->text;
-    return is_on_file && i->until <= all->end ? i->until - i->at.time : 0;
-}
-
-static bool reports_wait_of(const struct reasons *all, const char *node)
-{
-    for (const struct reason *r = all->item; r < all->item + all->count; r++) {
-        if ((r->kind == REASON_BLOCKED || r->kind == REASON_SLOW_SYNC) && r->duration >= LONG_CALL &&
-            !strcmp(r->node, node))
-            return true;
-    }
-    return false;
-}
-
-/* A frozen disk blocks several calls, and one of them is enough. */
-static bool is_wait_reported(const struct clue_search *s, const char *node)
-{
-    const struct stalls *stalls = s->conclusion->verdict.stalls;
-    for (size_t i = 0; stalls && i < stalls->count; i++) {
-        if (reports_wait_of(&stalls->item[i].cause, node))
-            return true;
-    }
-    return reports_wait_of(&s->out->section[CLUE_POSSIBLE], node);
-}
-
-/* Timers expire and leases run out while a node waits for its disk, so the effects may last. */
-static void add_past_waits(const struct clue_search *s)
-{
-    const struct incidents *all = s->incidents;
-    for (size_t count = 0; count < LONG_CALLS_MOST; count++) {
-        const struct incident *longest = NULL;
-        for (const struct incident *i = all->item; i < all->item + all->count; i++) {
-            const uint64_t least = longest ? past_wait(all, longest) + 1 : LONG_CALL;
-            if (past_wait(all, i) >= least && i->is_server && !is_wait_reported(s, i->process->node))
-                longest = i;
-        }
-        if (!longest)
-            return;
-        const enum activity_state state = longest->kind == INCIDENT_BLOCKED ? ACTIVITY_BLOCKED : ACTIVITY_SYNCING;
-        activity_add(&s->out->section[CLUE_POSSIBLE], all, &(struct activity){state, longest->process->node, longest});
-    }
-}
-
-static void add_present_trouble(const struct clue_search *s, const struct conclusion_run *run)
-{
-    bool has_cluster = false;
-    for (size_t i = 0; i < s->nodes; i++) {
-        struct cluster c;
-        if (!cluster_find(s, i, &c))
-            continue;
-        has_cluster = true;
-        if (add_minority(s, &c))
-            return;
-    }
-    const bool is_unexplained = !clue_has_stall_cause(s) && !s->conclusion->verdict.account->quoted && !follows_end(s);
-    if (!add_held_nodes(s, run) && has_cluster && s->onset && is_unexplained)
-        activity_add_suspects(&s->out->section[CLUE_POSSIBLE], s->incidents, time_of_setup(s), s->onset);
-}
-
 void clues_add_likely(const struct clue_search *s, const struct conclusion_run *run)
 {
-    if (s->out->section[CLUE_CAUSE].count || s->incidents->end == INCIDENT_NEVER)
+    if (s->out->section[CLUE_CAUSE].count || s->incidents->end == INCIDENT_NEVER || has_stall_at_end(s->conclusion))
         return;
-    if (!has_stall_at_end(s->conclusion))
-        add_present_trouble(s, run);
-    if (s->conclusion->verdict.account->failed && !s->out->section[CLUE_CAUSE].count && !clue_linked_stall(s))
-        add_past_waits(s);
+    for (size_t i = 0; i < s->nodes; i++) {
+        struct cluster c;
+        if (cluster_find(s, i, &c) && add_minority(s, &c))
+            return;
+    }
+    add_held_nodes(s, run);
 }

@@ -1,31 +1,46 @@
-/* Chooses the slow request. A long poll looks like one, so a duration alone is seldom enough. */
-#include "clues/slow.h"
-
+/* The slow request that a failure is about, and what its server did meanwhile. A long poll looks like a slow request,
+ * so a duration alone is not enough. */
 #include <ctype.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "account/account.h"
+#include "clues/clue_search.h"
+#include "log/digest.h"
+#include "log/quote.h"
+#include "protocol/latency.h"
 #include "raft/stall.h"
 #include "stall/link.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
+#include "verdict/activity_reasons.h"
 
-#define CANDIDATES 4
 #define SHORTEST (SECOND / 4)
-#define SHORTEST_UNLINKED (SECOND / 2) /* A busy machine causes shorter delays in healthy runs. */
-#define SHORTEST_UNEXPLAINED SECOND
 #define FACTOR 20 /* times the median of its kind */
 #define ANSWERED_LEAST 5
 #define EARLIER_LEAST 3
 #define RARE_SHARE 10 /* A kind in which more than one request of so many is slow is a long poll. */
 #define START_UP (10 * SECOND)
 #define NOTICE_MOST (2 * SECOND) /* from the end of a request to the failure that it causes */
+#define MINOR_SHARE 10
+#define UNUSUAL_MOST 3         /* requests of a kind, or 1 % of the slow request's kind */
+#define LOG_SLACK (SECOND / 5) /* A server logs just before long work, and just after it. */
+#define LOG_LINES 3
 
 /* How the test's failure points to the request. */
 enum slow_link { SLOW_UNLINKED, SLOW_BY_WORD, SLOW_BY_TIMEOUT, SLOW_BY_FIGURE };
+
+struct slow_request {
+    struct conclusion *conclusion;
+    const struct conclusion_run *run;
+    const struct latency_kind *kind;
+    struct latency_request request; /* It ends with its server, and at the failure. */
+    uint64_t duration;
+    const struct store_process *server;
+    enum slow_link link;
+};
 
 /* ---- candidates ---- */
 
@@ -46,9 +61,14 @@ static bool is_often_slow(const struct slow_request *s)
 
 static bool is_in_start_up(const struct slow_request *s)
 {
-    const struct progress_cluster *cluster = s->cluster;
-    if (cluster && cluster->reigns && cluster->reign[0].begin.time > s->request.from)
-        return true;
+    const struct conclusion *c = s->conclusion;
+    for (const struct raft_process *p = c->model->process; p < c->model->process + c->model->processes; p++) {
+        if (p->number != s->server->number || p->node < 0 || c->model->node[p->node].cluster >= c->progress.clusters)
+            continue;
+        const struct progress_cluster *cluster = &c->progress.cluster[c->model->node[p->node].cluster];
+        if (cluster->reigns && cluster->reign[0].begin.time > s->request.from)
+            return true;
+    }
     return !s->request.is_warm && s->request.from < s->server->start + START_UP;
 }
 
@@ -60,8 +80,7 @@ static bool is_in_stall(const struct slow_request *s)
         const struct stall_period *p = &all->item[i].period;
         const bool is_cause = all->item[i].link && all->item[i].evidence != CLAIM_POSSIBLE;
         const bool stops_all = p->kind != STALL_MEMBER && (p->is_open || is_cause);
-        const bool is_past_loss = p->kind == STALL_LEADER_LOST && all->has_no_test; /* Its period is the reign. */
-        if (stops_all && (is_past_loss ? p->to : p->from) < s->request.until && (p->is_open || p->to > s->request.from))
+        if (stops_all && p->from < s->request.until && (p->is_open || p->to > s->request.from))
             return true;
     }
     return false;
@@ -89,34 +108,11 @@ static bool candidate_make(struct slow_request *s, const struct latency_request 
     s->server = r->server ? store_process_find(s->run->process, s->run->processes, r->server) : NULL;
     if (!s->server || !is_slow(s->kind, r))
         return false;
-    s->cluster = slow_cluster_of(s->conclusion, r->server);
     if (is_in_start_up(s) || is_in_stall(s) || (s->kind->form != LATENCY_HTTP && is_often_slow(s)))
         return false;
     if (!r->is_answered)
         end_with_server(s);
     return is_slow(s->kind, &s->request);
-}
-
-static int longest_first(const void *a, const void *b)
-{
-    const struct slow_request *x = a, *y = b;
-    return (x->duration < y->duration) - (x->duration > y->duration);
-}
-
-/* Returns their number. The caller frees *out. */
-static size_t candidates_find(struct conclusion *c, const struct conclusion_run *run, struct slow_request **out)
-{
-    size_t count = 0;
-    for (size_t k = 0; k < c->latencies->kinds; k++) {
-        struct slow_request s = {.conclusion = c, .run = run, .kind = c->latencies->kind[k]};
-        for (size_t i = 0; !s.kind->is_of_peer && !s.kind->is_wait_by_name && i < s.kind->kept; i++) {
-            if (candidate_make(&s, &s.kind->longest[i]))
-                *ARRAY_ADD(*out, count) = s;
-        }
-    }
-    if (count)
-        qsort(*out, count, sizeof **out, longest_first);
-    return MIN(count, CANDIDATES);
 }
 
 /* ---- the link to the failure ---- */
@@ -142,18 +138,14 @@ static bool names_duration(const char *message, uint64_t duration)
 static enum slow_link link_find(const struct slow_request *s)
 {
     static const char *const words[] = {"slow", "latency", " took ", "too long", NULL};
-    const struct conclusion *c = s->conclusion;
-    const struct account *a = c->verdict.account;
-    if (!a->failed || !a->item || c->crashed || c->moment.source == MOMENT_UNKNOWN)
-        return SLOW_UNLINKED;
-
+    const struct account *a = s->conclusion->verdict.account;
     const bool reports_slowness = text_mentions_any(a->item->message, words);
-    const bool is_last = s->request.until + NOTICE_MOST >= c->incidents->end;
+    const bool is_last = s->request.until + NOTICE_MOST >= conclusion_incidents(s->conclusion, s->run)->end;
     if (reports_slowness && names_duration(a->item->message, s->duration))
         return SLOW_BY_FIGURE;
     if (!s->request.is_answered && s->request.client && is_last && link_reports_wait(a->item->message))
         return SLOW_BY_TIMEOUT;
-    return reports_slowness ? SLOW_BY_WORD : SLOW_UNLINKED;
+    return reports_slowness && s->kind->form != LATENCY_BINARY ? SLOW_BY_WORD : SLOW_UNLINKED;
 }
 
 /* ---- the explanation ---- */
@@ -185,97 +177,99 @@ static void request_add(const struct slow_request *s, struct reasons *out)
                                          .continues = true});
 }
 
-/* Before `simulator 4`, a wait may have no time stamp, so an idle period may look like part of a request. */
-static bool is_plainly_slow(const struct slow_request *s)
+/* The other request came first, and both ended together. */
+static bool holds_up(const struct slow_request *s, const struct latency_request *r)
 {
-    const struct latency_request *r = &s->request;
-    return s->kind->form == LATENCY_HTTP && r->is_answered && s->duration >= SHORTEST_UNEXPLAINED &&
-           !r->may_be_released && !is_often_slow(s) && !store_fact(s->run->store, "seed", NULL, 0);
+    const uint64_t slack = s->duration / 4;
+    const bool came_first = r->from <= s->request.from + s->duration / MINOR_SHARE;
+    const bool ends_early = r->until + slack < s->request.until;
+    const bool ends_late = s->request.is_answered && r->until > s->request.until + slack;
+    return r->is_answered && r->server == s->server->number && came_first && !ends_early && !ends_late;
 }
 
-/* The test expects a slow request if it has stopped a node or injected a fault. */
-static bool is_expected(const struct slow_request *s)
+/* Adds an unusual request of another client. Only HTTP is sure to answer each request. */
+static bool other_request_add(const struct slow_request *s, struct reasons *out)
 {
-    const struct incidents *all = s->conclusion->incidents;
-    for (const struct incident *i = all->item; i < all->item + all->count && i->at.time < s->request.until; i++) {
-        const uint64_t until = incident_is_down(i) ? i->at.time + START_UP : i->until;
-        if (i->kind != INCIDENT_START && i->kind <= INCIDENT_FAULT && incident_is_external(i) &&
-            until > s->request.from)
+    const struct latencies *all = s->conclusion->latencies;
+    for (size_t k = 0; k < all->kinds; k++) {
+        const struct latency_kind *kind = all->kind[k];
+        const uint64_t count = kind->answered + kind->unanswered;
+        const bool is_of_client = kind->form == LATENCY_HTTP && !kind->is_of_peer && !kind->is_wait_by_name;
+        if (!is_of_client || kind == s->kind || count > MAX(UNUSUAL_MOST, s->kind->answered / 100))
+            continue;
+        for (const struct latency_request *r = kind->longest; r < kind->longest + kind->kept; r++) {
+            if (!holds_up(s, r))
+                continue;
+            const struct store_process *client =
+                r->client ? store_process_find(s->run->process, s->run->processes, r->client) : NULL;
+            reasons_add(out, (struct reason){.kind = REASON_OTHER_REQUEST,
+                                             .at = r->at,
+                                             .node = s->server->node,
+                                             .peer = client ? client->node : NULL,
+                                             .text = r->text,
+                                             .from = r->from,
+                                             .duration = latency_duration(r)});
+            reasons_add(out, (struct reason){.kind = REASON_REQUEST_RARITY, .count = count, .continues = true});
             return true;
+        }
     }
     return false;
 }
 
-/* Adds all but Raft and the log lines. Returns the rank of the request; 0: it may be a long poll. */
-static int describe(const struct slow_request *s, struct reasons *out, bool *is_headline)
+static void log_lines_add(const struct slow_request *s, struct reasons *out)
 {
-    request_add(s, out);
-    const size_t first = out->count;
-    const bool has_work = slow_add_work(s, out);
-    const bool has_other_request = slow_add_other_request(s, out);
-    const bool is_held_up = has_work || has_other_request || slow_waits_for_raft(s);
-    if (!is_held_up && out->count == first)
-        reasons_add(out, (struct reason){.kind = REASON_NOTHING_MEANWHILE, .node = s->server->node});
-
-    /* An error that the server's work does not explain is a symptom of other trouble. */
-    const enum slow_link link = link_find(s);
-    if (s->conclusion->verdict.account->failed)
-        *is_headline = link == SLOW_BY_FIGURE || (link && is_held_up);
-    else
-        *is_headline = !is_expected(s) && (has_work || !s->request.is_failed);
-
-    const bool is_named = link > SLOW_BY_WORD || (link && s->kind->form != LATENCY_BINARY);
-    const bool is_long = link || has_other_request || s->duration >= SHORTEST_UNLINKED;
-    return is_named || (is_held_up && is_long) || is_plainly_slow(s) ? 1 + is_held_up + 2 * (int)link : 0;
-}
-
-/* One pass serves both, unless the incidents have been read already. */
-static struct work_period *work_read(struct slow_request *candidate, size_t count)
-{
-    struct conclusion *c = candidate->conclusion;
-    const struct conclusion_run *run = candidate->run;
-    struct work_period *work = xcalloc(count, sizeof *work);
-    for (size_t i = 0; i < count; i++) {
-        work[i].from = candidate[i].request.from;
-        work[i].until = candidate[i].request.until;
-        candidate[i].work = &work[i];
+    const char *node = s->server->node;
+    const uint64_t from = s->request.from > LOG_SLACK ? s->request.from - LOG_SLACK : 1;
+    const struct log_digest d =
+        log_digest_make(s->conclusion->incidents->complaints, node, from, s->request.until + LOG_SLACK);
+    for (const struct log_row *row = d.row; row < d.row + d.count; row++) {
+        if (row->rank >= LOG_LINES || !row->is_shown)
+            continue;
+        char text[COMPLAINT_TEXT];
+        const struct complaint_place *at = &row->line->at;
+        log_quote(row->line->raw, text, sizeof text);
+        reasons_add(out, (struct reason){.kind = REASON_SAID,
+                                         .at = {at->process, at->sequence, at->time, 0},
+                                         .nodes = reasons_names(out, &node, 1),
+                                         .text = text,
+                                         .from = at->time});
     }
-    struct incidents *all =
-        incidents_read_work(run->store, run->process, run->processes, c->moment.at.process ? &c->moment.at : NULL, work,
-                            count, conclusion_listen(c, run));
-    if (c->incidents)
-        incidents_free(all);
-    else
-        c->incidents = all;
-    conclusion_incidents(c, run); /* A damaged run has none. */
-    return work;
+    free(d.row);
 }
 
-void slow_explain(struct conclusion *c, const struct conclusion_run *run, struct clues *out)
+/* The request with the best link to the failure, and the longest among those. Its link is SLOW_UNLINKED if none has
+ * one. */
+static struct slow_request request_choose(struct conclusion *c, const struct conclusion_run *run)
 {
-    const struct verdict *v = &c->verdict;
-    struct slow_request *candidate = NULL;
-    const bool has_other_subject = v->promise || verdict_is_unplanned(v) || v->exhaustion || v->has_inside_faults;
-    const size_t count = c->latencies && !has_other_subject ? candidates_find(c, run, &candidate) : 0;
-    struct work_period *work = count ? work_read(candidate, count) : NULL;
-
-    struct reasons *section = &out->section[CLUE_SLOW];
-    const struct slow_request *best = NULL;
-    int best_rank = 0;
-    for (const struct slow_request *s = candidate; s && s < candidate + count; s++) {
-        bool is_headline;
-        const int rank = describe(s, section, &is_headline);
-        reasons_fini(section);
-        if (rank > best_rank) {
-            best = s;
-            best_rank = rank;
+    struct slow_request best = {.link = SLOW_UNLINKED};
+    for (size_t k = 0; k < c->latencies->kinds; k++) {
+        struct slow_request s = {.conclusion = c, .run = run, .kind = c->latencies->kind[k]};
+        for (size_t i = 0; !s.kind->is_of_peer && !s.kind->is_wait_by_name && i < s.kind->kept; i++) {
+            s.link = candidate_make(&s, &s.kind->longest[i]) ? link_find(&s) : SLOW_UNLINKED;
+            if (s.link > best.link || (s.link == best.link && s.duration > best.duration))
+                best = s;
         }
     }
-    if (best) {
-        describe(best, section, &out->is_slow_headline);
-        slow_add_log_lines(best, section);
-        slow_add_raft(best, section);
-    }
-    free(work);
-    free(candidate);
+    return best;
+}
+
+void clues_add_slow(struct conclusion *c, const struct conclusion_run *run, struct clues *out)
+{
+    const struct verdict *v = &c->verdict;
+    const bool has_message = v->account->failed && v->account->item && c->moment.source != MOMENT_UNKNOWN;
+    const bool has_other_subject =
+        c->crashed || v->promise || verdict_is_unplanned(v) || v->exhaustion || v->has_inside_faults;
+    if (!c->latencies || !has_message || has_other_subject)
+        return;
+    const struct slow_request s = request_choose(c, run);
+    if (s.link == SLOW_UNLINKED)
+        return;
+
+    struct reasons *section = &out->section[CLUE_SLOW];
+    const struct activity_period period = {s.request.from, s.request.until, 0};
+    request_add(&s, section);
+    const bool has_activity = activity_follow(section, c->incidents, s.server->node, period, 0);
+    const bool has_other_request = other_request_add(&s, section);
+    log_lines_add(&s, section);
+    out->is_slow_headline = s.link == SLOW_BY_FIGURE || has_activity || has_other_request;
 }

@@ -13,7 +13,6 @@
 #include "cause/safety.h"
 #include "clients/checked.h"
 #include "clues/clues.h"
-#include "clues/stale_lead.h"
 #include "conclude/captured_lines.h"
 #include "conclude/choice.h"
 #include "conclude/client_gap.h"
@@ -181,7 +180,7 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
     observer[reading.observers++] = evidence_observer(&counter);
     c->progress.until = progress_until(c, run);
     observer[reading.observers++] = raft_progress_observer(&c->progress);
-    if (wanted & CONCLUSION_ACCOUNT) {
+    if (wanted & CONCLUSION_ACCOUNT && conclusion_is_red(c)) {
         c->latencies = reading.latencies = xmalloc(sizeof *c->latencies);
         *c->latencies = (struct latencies){.end = end_of(c, run), .until = c->progress.until};
     }
@@ -353,7 +352,6 @@ static void add_parts(struct conclusion *c, const struct conclusion_run *run, un
         if (!verdict_is_unplanned(v))
             stalls_explain_end(c, run);
         v->clues = clues_find(c, run);
-        stale_lead_find(c, run);
         promise_explain(c, run);
         v->failed_cluster = subject_cluster(c, run);
     }
@@ -648,8 +646,6 @@ void verdict_fini(struct verdict *v)
     v->refusals = NULL;
     free(v->exhaustion);
     v->exhaustion = NULL;
-    free(v->stale_read);
-    v->stale_read = NULL;
     states_free(v->states);
     v->states = NULL;
     clues_free(v->clues);

@@ -15,7 +15,6 @@
 /* A rise of the commit index. */
 struct advance {
     uint64_t from, to, time;
-    bool is_loaded;
 };
 
 struct follower {
@@ -25,7 +24,6 @@ struct follower {
 
 struct node {
     struct raft_entry entry[ENTRIES_KEPT]; /* by index */
-    bool is_named[ENTRIES_KEPT];
     struct advance advance[ADVANCES_KEPT]; /* a ring */
     size_t advances;
     uint64_t commit, applied, last;
@@ -43,9 +41,8 @@ struct applying_search {
     size_t count;
 };
 
-static void entry_note(struct node *n, const struct applying *a, const struct raft_entry *e)
+static void entry_note(struct node *n, const struct raft_entry *e)
 {
-    n->is_named[e->index % ENTRIES_KEPT] = a->wanted && entry_names_of(a->names, e) & a->wanted;
     n->entry[e->index % ENTRIES_KEPT] = *e;
     n->entry[e->index % ENTRIES_KEPT].members = NULL;
     n->last = MAX(n->last, e->index);
@@ -55,7 +52,7 @@ static void commit_note(struct node *n, struct applying *a, const struct raft_fa
 {
     if (index <= n->commit)
         return;
-    n->advance[n->advances++ % ADVANCES_KEPT] = (struct advance){n->commit, index, f->time, f->loaded};
+    n->advance[n->advances++ % ADVANCES_KEPT] = (struct advance){n->commit, index, f->time};
     n->commit = index;
     a->sequence = f->sequence;
     a->time = f->time;
@@ -106,7 +103,7 @@ static void append_see(struct node *n, struct applying *a, const struct raft_fac
         return;
 
     for (size_t i = 0; m->entry && i < m->entries; i++)
-        entry_note(n, a, &m->entry[i]);
+        entry_note(n, &m->entry[i]);
     commit_note(n, a, f, is_sent ? m->commit : MIN(m->commit, n->last));
 }
 
@@ -118,16 +115,13 @@ static void fact_see(struct node *n, struct applying *a, const struct raft_fact 
     } else if (type == RAFT_APPEND_ENTRIES_RESULT && f->kind == RAFT_FACT_RECEIVED) {
         acknowledgement_see(n, a, f);
     } else if (f->kind == RAFT_FACT_APPEND) {
-        entry_note(n, a, &f->entry);
-        a->stored = f->loaded ? f->entry.index : a->stored;
+        entry_note(n, &f->entry);
     } else if (f->kind == RAFT_FACT_COMMIT) {
         commit_note(n, a, f, f->index);
     } else if (f->kind == RAFT_FACT_APPLY || f->kind == RAFT_FACT_SNAPSHOT) {
         /* A mark may stand before the apply that it reports. */
         const uint64_t index = f->entry.index ? f->entry.index : f->index;
         const bool is_single = f->kind == RAFT_FACT_APPLY && f->entry.term && index;
-        if (f->loaded && f->kind == RAFT_FACT_SNAPSHOT)
-            a->snapshot = index;
         if (f->loaded && f->from_database)
             a->database = index;
         else
@@ -141,11 +135,7 @@ struct applying_search *applying_search_begin(struct applying *question, size_t 
     struct applying_search *s = xmalloc(sizeof *s);
     *s = (struct applying_search){question, xcalloc(count + 1, sizeof *s->node), count};
     for (size_t i = 0; i < count; i++)
-        question[i] = (struct applying){.process = question[i].process,
-                                        .until = question[i].until,
-                                        .is_certain = question[i].is_certain,
-                                        .names = question[i].names,
-                                        .wanted = question[i].wanted};
+        question[i] = (struct applying){.process = question[i].process, .until = question[i].until};
     return s;
 }
 
@@ -165,26 +155,10 @@ void applying_search_see(void *search, const struct raft_fact *f)
     }
 }
 
-static void named_find(const struct node *n, struct applying *a)
-{
-    size_t count = 0;
-    for (uint64_t i = 0; a->wanted && i <= a->last - a->first; i++) {
-        const size_t place = (a->first + i) % ENTRIES_KEPT;
-        if (n->entry[place].index != a->first + i) { /* It may hold the name too. */
-            count = 0;
-            break;
-        }
-        if (n->is_named[place] && !count++)
-            a->named = n->entry[place];
-    }
-    if (count != 1)
-        a->named.index = 0;
-}
-
 static void answer(const struct node *n, struct applying *a)
 {
     a->is_known = n->advances && !n->is_shared;
-    if (!a->is_known || MAX(n->applied, a->is_certain ? 0 : a->database) >= n->commit)
+    if (!a->is_known || MAX(n->applied, a->database) >= n->commit)
         return;
 
     uint64_t from = n->commit;
@@ -194,16 +168,11 @@ static void answer(const struct node *n, struct applying *a)
         if (advance->time + APPLY_LAG_NS + entries * ENTRY_NS < a->time)
             continue;
         from = advance->from;
-        a->is_replay |= advance->is_loaded;
     }
 
-    /* A node skips the commands that its database has, but it may apply their changes of the members again. */
-    a->first = MAX(from, n->applied) + 1;
+    /* A node skips the commands that its database has. */
+    a->first = MAX(MAX(from, n->applied), a->database) + 1;
     a->last = n->commit;
-    named_find(n, a);
-    const bool has_later_entries = a->database < a->last;
-    if (has_later_entries && !a->named.index)
-        a->first = MAX(a->first, a->database + 1);
     for (size_t i = 0; i < APPLYING_ENTRIES && i <= a->last - a->first; i++) {
         const struct raft_entry *entry = &n->entry[(a->first + i) % ENTRIES_KEPT];
         if (entry->index == a->first + i)

@@ -5,25 +5,18 @@
 #ifndef DRD_RAFT_APPLYING_H
 #define DRD_RAFT_APPLYING_H
 
-#include "protocol/entry_names.h"
+#include "protocol/protocol.h"
 
 #define APPLYING_ENTRIES 8
 
 struct applying {
     uint32_t process; /* the question: this process, */
     uint64_t until;   /* up to its event with this sequence number */
-    /* Optional. A stack trace shows that the process was applying, whatever its database claims. */
-    bool is_certain;
-    const struct entry_names *names; /* Optional. The caller watches them, */
-    uint64_t wanted;                 /* and these are in the crash message. */
 
-    uint64_t first, last;        /* 0: not known, or the node had shown that it applied all of them */
-    uint64_t sequence, time;     /* of the event at which it learned of `last` */
-    bool is_replay;              /* It read them from its log at its start. */
-    bool is_known;               /* The process showed a commit index, and holds only one node. */
-    uint64_t stored;             /* the last entry that it read from its log; 0: none */
-    uint64_t snapshot, database; /* the indexes that its stored snapshot and database have; 0: none */
-    struct raft_entry named;     /* the only one from `first` to `last` with a wanted name; index 0: none */
+    uint64_t first, last;    /* 0: not known, or the node had shown that it applied all of them */
+    uint64_t sequence, time; /* of the event at which it learned of `last` */
+    bool is_known;           /* The process showed a commit index, and holds only one node. */
+    uint64_t database;       /* the index that its stored database has; 0: none */
     /* From `first` on. The index is 0 if the entry was not seen. */
     struct raft_entry entry[APPLYING_ENTRIES];
 };

@@ -2,43 +2,13 @@
 
 #include "util/alloc.h"
 
-#define PROPOSALS_KEPT 256
-
-struct proposal {
-    uint64_t digest;
-    int node;
-    struct flow_at at;
-};
-
 struct search {
     struct named_entries *out;
     struct entry_names *names;
     uint64_t until;
-    size_t held[ENTRY_NAMES];                 /* entries, by name */
-    struct proposal proposal[PROPOSALS_KEPT]; /* a ring */
-    size_t proposals;
-    uint64_t stored; /* the highest index that a node read from its files */
+    size_t held[ENTRY_NAMES]; /* entries, by name */
+    uint64_t stored;          /* the highest index that a node read from its files */
 };
-
-static const struct proposal *proposal_find(const struct search *s, uint64_t digest)
-{
-    for (size_t i = 0; digest && i < PROPOSALS_KEPT; i++) {
-        if (s->proposal[i].digest == digest)
-            return &s->proposal[i];
-    }
-    return NULL;
-}
-
-/* A follower may pass on the proposal of another node, so only the first sender counts. */
-static void proposals_see(struct search *s, const struct raft_observation *seen)
-{
-    for (size_t i = 0; seen->fact->kind == RAFT_FACT_SENT && i < s->names->proposals; i++) {
-        const uint64_t digest = s->names->proposal[i];
-        if (!proposal_find(s, digest))
-            s->proposal[s->proposals++ % PROPOSALS_KEPT] =
-                (struct proposal){digest, seen->node, raft_fact_at(seen->fact)};
-    }
-}
 
 static bool is_known(const struct search *s, size_t cluster, const struct raft_entry *entry)
 {
@@ -60,15 +30,9 @@ static void entry_see(struct search *s, const struct raft_observation *seen, con
         if (names >> i & 1 && ++s->held[i] > NAMED_ENTRIES_MOST)
             s->out->common |= UINT64_C(1) << i;
     }
-    const struct proposal *p = proposal_find(s, entry->digest);
     struct named_entry *e = ARRAY_ADD(s->out->item, s->out->count);
-    *e = (struct named_entry){.entry = *entry,
-                              .names = names,
-                              .cluster = seen->cluster,
-                              .node = p ? p->node : seen->node,
-                              .is_proposed = p != NULL,
-                              .is_from_leader = !p && seen->fact->kind == RAFT_FACT_RECEIVED,
-                              .at = p ? p->at : raft_fact_at(seen->fact)};
+    *e =
+        (struct named_entry){.entry = *entry, .names = names, .cluster = seen->cluster, .at = raft_fact_at(seen->fact)};
     e->entry.members = NULL;
 }
 
@@ -85,8 +49,6 @@ static void fates_see(const struct search *s, const struct raft_observation *see
         if (!v)
             continue;
         e->fate = v->term == e->entry.term ? ENTRY_COMMITTED : ENTRY_OVERWRITTEN;
-        e->fate_time = seen->fact->time;
-        e->fate_term = e->fate == ENTRY_OVERWRITTEN ? v->term : v->committed_term == UINT64_MAX ? 0 : v->committed_term;
     }
 }
 
@@ -96,7 +58,6 @@ static void fact_see(void *context, const struct raft_observation *seen)
     const struct raft_fact *f = seen->fact;
     const struct raft_message *m = f->message;
     if (seen->node >= 0 && f->time <= s->until) {
-        proposals_see(s, seen);
         if (f->kind == RAFT_FACT_APPEND && f->loaded && f->entry.index > s->stored)
             s->stored = f->entry.index;
         if (f->kind == RAFT_FACT_APPEND && !f->loaded && !f->again)
@@ -105,8 +66,6 @@ static void fact_see(void *context, const struct raft_observation *seen)
             entry_see(s, seen, &m->entry[i]);
         fates_see(s, seen);
     }
-    if (m)
-        s->names->proposals = 0;
 }
 
 bool named_entries_read(struct named_entries *out, struct raft_reading reading, struct entry_names *names,

@@ -13,13 +13,8 @@ struct named_entry {
     struct raft_entry entry;
     uint64_t names;
     size_t cluster;
-    int node;            /* It proposed the entry to the leader, or else it was the first to have it. */
-    bool is_proposed;    /* by that node */
-    bool is_from_leader; /* The first sign of it is a message from a leader that was not recorded. */
     struct flow_at at;
     enum entry_fate fate;
-    uint64_t fate_time;
-    uint64_t fate_term; /* in which its commit was first seen; or of the entry that replaced it */
 };
 
 struct named_entries {

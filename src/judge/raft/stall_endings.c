@@ -129,19 +129,12 @@ static void deposal_see(struct stall_endings *all, const struct raft_observation
 
 static void former_leader_see(struct stall_endings *all, const struct raft_observation *seen, uint64_t leading)
 {
-    const struct raft_fact *fact = seen->fact;
     const uint64_t term = seen->model->node[seen->node].term;
-    const bool is_snapshot = fact->kind == RAFT_FACT_SNAPSHOT && !fact->loaded;
-    struct stall_ending *ending = term > leading || is_snapshot ? ending_find(all, seen->node, leading) : NULL;
-    if (!ending)
+    struct stall_ending *ending = term > leading ? ending_find(all, seen->node, leading) : NULL;
+    if (!ending || ending->has_later_term)
         return;
-
-    if (is_snapshot && ending->transfer.at.time && !ending->transfer.snapshot)
-        ending->transfer.snapshot = fact->time;
-    if (term > leading && !ending->has_later_term) {
-        ending->has_later_term = true;
-        ending->deposal.is_adopted = ending->deposal.term == term;
-    }
+    ending->has_later_term = true;
+    ending->deposal.is_adopted = ending->deposal.term == term;
 }
 
 void stall_endings_see(struct stall_endings *all, const struct raft_observation *seen, uint64_t leading,

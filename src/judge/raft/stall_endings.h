@@ -34,7 +34,6 @@ struct stall_deposal {
 struct stall_transfer {
     struct flow_at at; /* time 0: there was none */
     char to[RAFT_NODE_NAME];
-    uint64_t snapshot; /* ns: when the leader took its next snapshot */
 };
 
 struct stall_ending {

@@ -157,8 +157,7 @@ static void see_candidacy(const struct sight *s)
 
     const struct stall_tally *heard = &state->heard;
     const uint64_t since = heard->count ? heard->last.time : s->evidence->from;
-    state->challenge =
-        (struct stall_challenge){raft_fact_at(s->fact), s->evidence->leader_act, now > since ? now - since : 0};
+    state->challenge = (struct stall_challenge){raft_fact_at(s->fact), now > since ? now - since : 0};
     if (heard->longest_gap_end + WAKE_UP > now && heard->longest_gap > state->challenge.silence + 2 * WAKE_UP)
         state->challenge.silence += heard->longest_gap;
 }
@@ -260,10 +259,6 @@ static void see_state(const struct sight *s)
     memcpy(state->id, s->node->id, sizeof state->id);
     see_members(s);
     see_sync(s);
-    if (s->fact->kind == RAFT_FACT_COMMIT && s->fact->loaded) {
-        state->loaded_commit = s->fact->index;
-        state->loaded_at = raft_fact_at(s->fact);
-    }
     if (s->fact->kind == RAFT_FACT_APPEND && !s->fact->again)
         state->written = (struct stall_entry){s->fact->entry.index, s->fact->entry.term};
     else if (s->fact->kind == RAFT_FACT_TRUNCATE && s->fact->index < state->written.index)
@@ -308,11 +303,6 @@ static void evidence_see(void *context, const struct raft_observation *seen)
     const bool is_message = fact->kind == RAFT_FACT_SENT || fact->kind == RAFT_FACT_RECEIVED;
     const struct raft_message *m = is_message ? fact->message : NULL;
     const struct sight s = {e, fact, m, &seen->model->node[seen->node], seen->node, &e->node[seen->node]};
-    if (seen->node == e->reign.leader) {
-        e->leader_act = (struct stall_act){raft_fact_at(fact), m && m->type == RAFT_CLIENT_REQUEST, ""};
-        if (e->leader_act.is_client_request)
-            text_copy(m->name, e->leader_act.name, sizeof e->leader_act.name);
-    }
     if (m && m->type > RAFT_OTHER) /* of a client */
         return;
     see_state(&s);

@@ -68,17 +68,10 @@ struct stall_link {
     uint64_t granted_term; /* of the peer's latest vote */
 };
 
-struct stall_act {
-    struct flow_at at;
-    bool is_client_request; /* it read one */
-    char name[32];          /* of that message */
-};
-
 /* A node's first candidacy since it last followed the leader. */
 struct stall_challenge {
-    struct flow_at at;       /* time 0: it has none */
-    struct stall_act leader; /* the last thing that the leader did before it */
-    uint64_t silence;        /* ns without a message of the leader */
+    struct flow_at at; /* time 0: it has none */
+    uint64_t silence;  /* ns without a message of the leader */
 };
 
 /* A node at the end of the period. */
@@ -93,9 +86,7 @@ struct stall_node {
     struct flow_at unsynced;        /* its first write of an entry since its last sync; time 0: there is none */
     char *members, *members_before; /* its configuration, and the previous one; NULL: not known */
     uint64_t members_index;
-    uint64_t announced;     /* the commit index in its latest AppendEntries of the reign */
-    uint64_t loaded_commit; /* the commit index that it last read from its files, at `loaded_at` */
-    struct flow_at loaded_at;
+    uint64_t announced; /* the commit index in its latest AppendEntries of the reign */
 
     struct stall_tally past_log;    /* its AppendEntries with a commit index past the end of its log */
     struct stall_tally candidacies; /* terms in which it stood */
@@ -126,7 +117,6 @@ struct stall_evidence {
     size_t strays;
     struct stall_endings endings;
     struct stall_snapshots snapshots;
-    struct stall_act leader_act; /* its latest */
     uint64_t top_term;
 };
 

@@ -23,7 +23,7 @@ static void sent_add(struct stall_snapshots *all, const struct raft_fact *fact)
     if (all->sents == SNAPSHOTS_KEPT)
         memmove(all->sent, all->sent + 1, --all->sents * sizeof *all->sent);
     struct snapshot_sent *sent = ARRAY_ADD(all->sent, all->sents);
-    *sent = (struct snapshot_sent){.index = m->prev_index, .bytes = m->length, .at = raft_fact_at(fact)};
+    *sent = (struct snapshot_sent){.index = m->prev_index, .at = raft_fact_at(fact)};
     text_copy(m->to, sent->to, sizeof sent->to);
 }
 

@@ -14,7 +14,7 @@ struct snapshot_taken {
 /* One InstallSnapshot. Its facts are those of its last byte, which may be seconds after the first. */
 struct snapshot_sent {
     char to[RAFT_NODE_NAME];
-    uint64_t index, bytes;
+    uint64_t index;
     struct flow_at at;
     uint64_t read, acknowledged; /* ns: by the member, and as the leader received it. 0: not seen */
     bool has_entries_after;      /* the member then acknowledged later entries, or rejected some */

@@ -185,7 +185,7 @@ bool stall_may_be_deadlock(const struct stall *s)
 void stall_add_deadlock(struct stall *s, const char *node, const char *title)
 {
     for (struct reason *r = s->cause.item; r < s->cause.item + s->cause.count; r++)
-        r->is_hidden |= r->kind == REASON_EXAMINED || r->kind == REASON_NEW_PROGRAM;
+        r->is_hidden |= r->kind == REASON_NEW_PROGRAM;
     reasons_add(&s->cause, (struct reason){.kind = REASON_DEADLOCK, .node = node, .text = title});
     reasons_move(&s->cause, s->cause.count - 1, 0);
     s->class = RAFT_L17;

@@ -4,14 +4,12 @@
 
 #include "stall/stall_inquiry.h"
 
-#define TRANSFER_LARGE 65536
-
 /* The snapshots that a member installed, and after which it needed a newer one. */
 struct overtaken {
     uint64_t count;
     const struct snapshot_sent *last, *next;
-    uint64_t timed;             /* those of which the start is known: the member's previous acknowledgement */
-    uint64_t total, installing; /* ns, summed over those */
+    uint64_t timed; /* those of which the start is known: the member's previous acknowledgement */
+    uint64_t total; /* ns, summed over those */
 };
 
 static const struct snapshot_sent *sent_after(const struct stall_inquiry *q, const char *id,
@@ -39,7 +37,6 @@ static struct overtaken overtaken_find(const struct stall_inquiry *q, const char
             continue;
         o.timed++;
         o.total += next->acknowledged - sent->acknowledged;
-        o.installing += next->acknowledged > next->read ? next->acknowledged - next->read : 0;
     }
     return o;
 }
@@ -90,85 +87,6 @@ static void add_overtaken(const struct stall_inquiry *q, const struct stall_memb
               .from = o->last->acknowledged);
     if (newer && newer->at.time <= o->next->at.time)
         stall_add_more(q, REASON_COMPACTED, .node = leader, .index = newer->index, .from = newer->at.time);
-    if (o->timed)
-        stall_add(q, REASON_SNAPSHOT_PARTS, .node = m->name, .total = o->next->bytes,
-                  .duration = o->installing / o->timed);
-}
-
-/* A message is a fact only once it is complete. NULL: the member has read no more than the complete messages. */
-static const struct incident *incomplete_upload(const struct stall_inquiry *q, const struct stall_member *m)
-{
-    const struct stall_evidence *e = q->evidence;
-    const char *leader_id = stall_evidence_node(e, e->reign.leader)->id;
-    const struct stall_link *link = stall_evidence_link(e, m->node, leader_id);
-    const struct incident *latest = NULL;
-    for (const struct incident *i = NULL;
-         (i = incidents_next(q->incidents, i, INCIDENT_CONNECTED, stall_name(q, e->reign.leader)));) {
-        if (i->other && !strcmp(i->other->node, m->name) && i->upload.first.time >= e->from)
-            latest = i;
-    }
-    const bool is_read = link->received[TRAFFIC_SNAPSHOT].count > 0;
-    return latest && !is_read && latest->upload.bytes > link->bytes_received ? latest : NULL;
-}
-
-/* A leader may replicate over the connection that the member opened, and only its total of bytes is known. The leader
- * began to replicate, and completed no message after `since`, although the member's small requests still arrived. */
-static const struct incident *incomplete_download(const struct stall_inquiry *q, const struct stall_member *m,
-                                                  uint64_t since)
-{
-    const struct stall_evidence *e = q->evidence;
-    const struct stall_link *out = stall_evidence_link(e, e->reign.leader, m->id);
-    const struct stall_link *back = stall_evidence_link(e, m->node, stall_evidence_node(e, e->reign.leader)->id);
-    const bool is_held_up =
-        back->received[TRAFFIC_ANY].last.time < since && out->received[TRAFFIC_ANY].last.time >= since;
-    if (!is_held_up || !back->received[TRAFFIC_PROBE].count || out->sent[TRAFFIC_SNAPSHOT].count)
-        return NULL;
-
-    const struct incident *only = NULL;
-    uint64_t connections = 0;
-    for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CONNECTED, m->name));) {
-        if (!i->other || strcmp(i->other->node, stall_name(q, e->reign.leader)) != 0)
-            continue;
-        only = i;
-        connections += i->count;
-    }
-    if (connections != 1 || only->upload.bytes || only->at.time + STALL_SHORTEST < e->from)
-        return NULL;
-    return only->bytes > out->bytes_received + back->bytes_received + TRANSFER_LARGE ? only : NULL;
-}
-
-bool stall_transfer_goes_on(const struct stall_inquiry *q, const struct stall_member *m, uint64_t since)
-{
-    const struct incident *i = incomplete_upload(q, m);
-    return i ? i->upload.last.time >= since : incomplete_download(q, m, since) != NULL;
-}
-
-/* It replaces the reasons from `first` on, which take the leader or the member for silent. `held` is the member's last
- * index. `is_compacted`: a snapshot of the leader covers the next one. */
-static bool add_incomplete(const struct stall_inquiry *q, const struct stall_member *m, uint64_t held,
-                           bool is_compacted, size_t first)
-{
-    const struct incident *i = incomplete_upload(q, m);
-    const struct incident *download = incomplete_download(q, m, stall_window_middle(stall_evidence_window(q)));
-    struct reasons *cause = &q->stall->cause;
-    if (!i && !download)
-        return false;
-    for (struct reason *r = cause->item + first; r < cause->item + cause->count; r++)
-        r->is_hidden |= reason_silent_node(r) != NULL;
-
-    const size_t added = cause->count;
-    const uint64_t compacted = is_compacted ? held : 0;
-    if (i)
-        stall_add(q, REASON_SNAPSHOT_INCOMPLETE, .at = i->upload.first, .node = m->name, .peer = i->process->node,
-                  .index = compacted, .total = i->upload.bytes, .duration = i->upload.last.time - i->upload.first.time);
-    else
-        stall_add(q, REASON_SNAPSHOT_INCOMPLETE, .at = download->at, .node = m->name, .peer = download->other->node,
-                  .index = compacted, .text = is_compacted ? "snapshot" : NULL, .total = download->bytes,
-                  .from = download->at.time);
-    if (i && i->uploads > 1)
-        stall_add_more(q, REASON_SNAPSHOT_ATTEMPTS, .node = i->process->node, .count = i->uploads);
-    reasons_move(cause, added, first);
-    return true;
 }
 
 void stall_add_compaction(const struct stall_inquiry *q, const struct stall_member *m, size_t first)
@@ -184,9 +102,8 @@ void stall_add_compaction(const struct stall_inquiry *q, const struct stall_memb
     const struct stall_link *link = stall_evidence_link(q->evidence, leader, m->id);
     const uint64_t held = link->match ? link->match : stall_evidence_node(q->evidence, m->node)->last.index;
     const struct snapshot_taken *taken = m->node >= 0 ? taken_above(q, held) : NULL;
-    const bool is_on_its_way = add_incomplete(q, m, held, taken != NULL, first);
     /* If the leader still sends entries, it has kept them. */
-    const bool needs_snapshot = sent ? held < sent->index : is_on_its_way || !link->sent[TRAFFIC_ENTRIES].count;
+    const bool needs_snapshot = sent ? held < sent->index : !link->sent[TRAFFIC_ENTRIES].count;
     if (!taken || !needs_snapshot || (sent && taken->at.time > sent->at.time))
         return;
     stall_add(q, REASON_ENTRIES_NEEDED, .at = taken->at, .node = m->name, .index = held + 1);

@@ -146,28 +146,10 @@ static struct stall_outcome outcome_with_unreached(const struct stall_inquiry *q
     return outcome;
 }
 
-/* A reader who counts the running nodes would come to another majority. */
-static void add_non_voters(const struct stall_inquiry *q, const struct reach *r)
-{
-    const struct stall_node *state = stall_evidence_node(q->evidence, r->node);
-    for (size_t n = 0; n < q->model->nodes && r->roster.is_known; n++) {
-        const char *id = stall_evidence_node(q->evidence, (int)n)->id;
-        bool is_listed = false;
-        for (size_t i = 0; i < r->roster.voters; i++)
-            is_listed |= r->roster.voter[i].node == (int)n;
-        if (is_listed || !*id || !is_running(q, n))
-            continue;
-        const bool is_left_out = state->members && !members_has(state->members, id);
-        stall_add(q, REASON_NON_VOTER, .node = stall_name(q, (int)n), .index = is_left_out ? state->members_index : 0);
-    }
-}
-
 static struct stall_outcome explain_no_majority(const struct stall_inquiry *q, const struct reach *r)
 {
     add_arithmetic(q, r);
-    const struct stall_outcome outcome = add_unreached(q, r);
-    add_non_voters(q, r);
-    return outcome;
+    return add_unreached(q, r);
 }
 
 static struct stall_outcome explain_all_down(const struct stall_inquiry *q)
@@ -384,28 +366,6 @@ static bool add_lockstep(const struct stall_inquiry *q, const struct reach *r)
     return true;
 }
 
-/* The terms of the model hold the votes that files and marks show. */
-static void add_stored_votes(const struct stall_inquiry *q, const struct reach *r)
-{
-    const struct raft_cluster *c = &q->model->cluster[q->evidence->cluster];
-    const struct progress_elections *e = &q->stall->period.elections;
-    bool has_votes = false;
-    bool has_granted = false;
-    for (const struct raft_term *t = c->term; t < c->term + c->terms; t++) {
-        for (size_t i = 0; t->term >= e->first_term && t->term <= e->last_term && i < t->votes; i++) {
-            const char *own = stall_model_node(q, t->vote[i].witness.node)->id;
-            has_votes |= *own != '\0';
-            has_granted |= *own && strcmp(own, t->vote[i].candidate) != 0;
-        }
-    }
-
-    const struct flow_at at = stall_evidence_node(q->evidence, r->node)->candidacies.first;
-    const bool are_all_selfish = has_votes && !has_granted;
-    if (are_all_selfish)
-        stall_add(q, REASON_NO_VOTE_GRANTED, .at = at);
-    stall_add(q, REASON_UNKNOWN, .at = at, .continues = are_all_selfish);
-}
-
 /* If connections do not last, the votes may never have been asked for. The logs and timers then prove nothing. */
 static bool add_reconnects(const struct stall_inquiry *q, const struct reach *r)
 {
@@ -426,7 +386,7 @@ static enum raft_class add_unseen_votes(const struct stall_inquiry *q, const str
         return RAFT_L02;
     if (add_lockstep(q, r))
         return RAFT_L03;
-    add_stored_votes(q, r);
+    stall_add(q, REASON_UNKNOWN, .at = stall_evidence_node(q->evidence, r->node)->candidacies.first);
     return RAFT_T00;
 }
 

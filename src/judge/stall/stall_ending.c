@@ -1,5 +1,5 @@
-/* What ended a leadership: a message with a higher term, a transfer, a membership change, or none of them. Repeated
- * endings are summed. stall_term.c explains where a higher term came from. */
+/* What ended a leadership: a message with a higher term, a transfer, a membership change, or none of them.
+ * stall_term.c explains where a higher term came from. */
 #include <string.h>
 #include <sys/param.h>
 
@@ -7,7 +7,6 @@
 
 #define TRANSFER_LONGEST (3 * PROGRESS_SECOND) /* a leader that stays longer has given up its transfer */
 #define ADOPTION_LONGEST PROGRESS_SECOND       /* from reading a term to storing it */
-#define SNAPSHOT_SOON PROGRESS_SECOND
 
 struct ending {
     enum ending_kind kind;
@@ -20,12 +19,9 @@ struct ending {
 /* The endings of several reigns, and those among them that are like the last one. */
 struct series {
     struct ending last;
-    uint64_t total, of_kind[ENDING_KINDS];
+    uint64_t total;
     uint64_t alike;
     uint64_t of_one_rise; /* deposals whose terms are of the same series of elections as the last one's */
-    uint64_t snapshots;   /* transfers after which the leader took a snapshot at once */
-    const char *sender[ROSTER_MOST];
-    size_t senders;
 };
 
 static struct ending ending_of(const struct stall_inquiry *q, const struct progress_reign *r, uint64_t time)
@@ -86,24 +82,9 @@ enum ending_kind stall_ending_kind(const struct stall_inquiry *q)
 
 /* ---- series ---- */
 
-static bool has_snapshot_soon(const struct stall_transfer *t)
-{
-    return t->snapshot && t->snapshot <= t->at.time + SNAPSHOT_SOON;
-}
-
-static void series_add(const struct stall_inquiry *q, struct series *s, const struct ending *e)
+static void series_add(struct series *s, const struct ending *e)
 {
     s->total++;
-    s->of_kind[e->kind]++;
-    if (e->kind == ENDING_DEPOSAL) {
-        const int sender = stall_member_of_id(q, e->deposal->from).node;
-        const char *name = sender >= 0 ? stall_name(q, sender) : e->deposal->from;
-        size_t i = 0;
-        while (i < s->senders && strcmp(s->sender[i], name) != 0)
-            i++;
-        if (i == s->senders && i < ROSTER_MOST)
-            s->sender[s->senders++] = name;
-    }
     if (e->kind != s->last.kind)
         return;
 
@@ -115,7 +96,6 @@ static void series_add(const struct stall_inquiry *q, struct series *s, const st
         s->of_one_rise += rise->first.time == last->first.time;
     }
     s->alike++;
-    s->snapshots += e->kind == ENDING_TRANSFER && has_snapshot_soon(e->transfer);
 }
 
 /* The period's own ending, and the earlier ones of leaders that went on running. */
@@ -124,7 +104,7 @@ static void series_find(const struct stall_inquiry *q, struct series *s)
     const struct stall_period *p = &q->stall->period;
     const struct progress_cluster *c = &q->progress->cluster[p->cluster];
     *s = (struct series){.last = ending_of_period(q)};
-    series_add(q, s, &s->last);
+    series_add(s, &s->last);
     for (size_t i = c->reigns; i-- > 1 && (p->kind != STALL_UNSTABLE || s->total < p->losses);) {
         const struct progress_reign *r = &c->reign[i - 1];
         const uint64_t time = MIN(r->end ? r->end : UINT64_MAX, r[1].begin.time);
@@ -132,7 +112,7 @@ static void series_find(const struct stall_inquiry *q, struct series *s)
         if (r->begin.time >= p->reign.begin.time || !process || process->number != r->begin.process)
             continue;
         const struct ending e = ending_of(q, r, time);
-        series_add(q, s, &e);
+        series_add(s, &e);
     }
 }
 
@@ -160,8 +140,6 @@ static void add_transfer(const struct stall_inquiry *q, const struct ending *e)
     const struct stall_member target = stall_member_of_id(q, t->to);
     const char *leader = stall_name(q, e->reign->leader);
     stall_add(q, REASON_TRANSFERRED, .at = t->at, .node = leader, .peer = target.name, .from = t->at.time);
-    if (has_snapshot_soon(t))
-        stall_add_more(q, REASON_SNAPSHOT_FOLLOWED, .node = leader, .duration = t->snapshot - t->at.time);
 }
 
 static void add_ending(const struct stall_inquiry *q, const struct ending *e)
@@ -198,25 +176,4 @@ bool stall_add_disruptor(const struct stall_inquiry *q)
     stall_add_more(q, REASON_TERM_NOT_REACHED, .node = name);
     reasons_move(&q->stall->cause, first, 0);
     return true;
-}
-
-void stall_add_series(const struct stall_inquiry *q)
-{
-    struct series s;
-    series_find(q, &s);
-    const uint64_t deposals = s.of_kind[ENDING_DEPOSAL];
-    if (s.last.kind == ENDING_TRANSFER && s.alike > 1) {
-        stall_add(q, REASON_TRANSFERS, .count = s.alike, .total = s.total);
-        if (s.snapshots)
-            stall_add_more(q, REASON_SNAPSHOTS_FOLLOWED, .count = s.snapshots);
-    } else if (s.last.kind == ENDING_DEPOSAL && s.alike > 1 && s.alike == deposals) {
-        stall_add(q, REASON_DISRUPTOR, .at = s.last.deposal->at, .node = stall_name(q, s.last.deposal->rise.node),
-                  .count = s.alike, .total = s.total);
-    } else if (q->stall->period.kind == STALL_UNSTABLE && deposals) {
-        stall_add(q, REASON_DEPOSALS, .nodes = reasons_names(&q->stall->cause, s.sender, s.senders), .count = deposals,
-                  .total = s.total);
-    }
-
-    if (q->stall->period.kind == STALL_UNSTABLE && s.last.reign->spoke && s.of_kind[ENDING_UNSEEN])
-        stall_add(q, REASON_NO_DEPOSALS, .count = s.of_kind[ENDING_UNSEEN], .total = s.total);
 }

@@ -130,7 +130,7 @@ static bool add_stillness(const struct stall_inquiry *q, struct stall_window w)
 
     struct reasons *cause = &q->stall->cause;
     for (struct reason *r = cause->item; r < cause->item + cause->count; r++)
-        r->is_hidden |= reason_silent_node(r) || r->kind == REASON_LAST_REQUEST;
+        r->is_hidden |= reason_silent_node(r) != NULL;
     hide_guesses(cause);
 
     stall_add(q, REASON_STOOD_STILL, .at = still->at, .node = still->process->node, .from = still->at.time,
@@ -163,6 +163,5 @@ void stall_follow(const struct stall_inquiry *q, struct stall_window w)
     /* A node inside a test program has no system calls of its own. */
     if (!examined.count || !incidents_next(q->incidents, NULL, INCIDENT_START, examined.name[0]))
         return;
-    stall_add(q, REASON_EXAMINED, .nodes = reasons_names(cause, examined.name, examined.count));
     add_suspects(q, &examined, w);
 }

@@ -164,7 +164,6 @@ enum ending_kind {
     ENDING_DEPOSAL, /* a message with a higher term */
     ENDING_TRANSFER,
     ENDING_REMOVAL,
-    ENDING_KINDS
 };
 
 /* Moves the end of a lost leader's reign to the moment at which it logged its step-down, if messages show only bounds.
@@ -172,8 +171,6 @@ enum ending_kind {
 void stall_ending_narrow(const struct stall_inquiry *q);
 enum ending_kind stall_ending_kind(const struct stall_inquiry *q);
 void stall_add_ending(const struct stall_inquiry *q);
-/* Adds how many of the earlier reigns ended in the same way. */
-void stall_add_series(const struct stall_inquiry *q);
 /* Returns false unless one node's terms have deposed most leaders. Its reasons then come before all others. */
 bool stall_add_disruptor(const struct stall_inquiry *q);
 
@@ -187,8 +184,6 @@ const struct stall_change *stall_demotion(const struct stall_inquiry *q, const c
 
 /* stall_compaction.c: why the member needs snapshots. If they take too long, that comes before the reason `first`. */
 void stall_add_compaction(const struct stall_inquiry *q, const struct stall_member *m, size_t first);
-/* Whether the member read a part of an incomplete large message from the leader after `since`. */
-bool stall_transfer_goes_on(const struct stall_inquiry *q, const struct stall_member *m, uint64_t since);
 
 /* stall_silence.c. Those that return a shape return that of the reasons which they added. */
 enum reason_shape stall_add_obstacle(const struct stall_inquiry *q, const struct stall_obstacle *o);

@@ -145,33 +145,6 @@ static void add_deposal(const struct stall_inquiry *q, const struct loss *l)
     stall_add_standing(q, &l->deposal->rise);
 }
 
-/* The first message from a peer after that time, or the end of the reign. 0: the tally does not show it. */
-static uint64_t next_message(const struct loss *l, const struct stall_tally *t, uint64_t time)
-{
-    if (t->last.time <= time)
-        return l->period->reign_end;
-    if (t->first.time > time)
-        return t->first.time;
-    return t->longest_gap_end > time && t->longest_gap_end - t->longest_gap <= time ? t->longest_gap_end : 0;
-}
-
-/* A partition that DRD did not inject shows only in this way. Repeated elections show that the node was running. */
-static void add_isolation(const struct stall_inquiry *q, const struct loss *l)
-{
-    const struct stall_tally *stood = &stall_evidence_node(q->evidence, l->challenger)->candidacies;
-    const uint64_t from = l->challenge.at.time;
-    uint64_t until = l->period->reign_end;
-    for (size_t i = 0; i < l->roster.voters; i++) {
-        const struct stall_link *link = stall_evidence_link(q->evidence, l->challenger, l->roster.voter[i].id);
-        until = MIN(until, next_message(l, &link->received[TRAFFIC_ANY], from));
-    }
-    const bool kept_standing =
-        stood->count >= STALL_REPEATS && 2 * stood->last.time > from + until && from + 2 * stood->longest_gap < until;
-    if (kept_standing)
-        stall_add(q, REASON_HEARD_NOBODY, .at = l->challenge.at, .node = stall_name(q, l->challenger), .from = from,
-                  .duration = until - from);
-}
-
 /* How far the leader's heartbeats to the challenger got. */
 static void add_heartbeats(const struct stall_inquiry *q, const struct loss *l)
 {
@@ -191,16 +164,11 @@ static void add_heartbeats(const struct stall_inquiry *q, const struct loss *l)
                          2 * sent->longest_gap >= l->challenge.silence;
     if (sent->last.time > middle && !has_gap) {
         stall_add(q, REASON_HEARTBEATS_UNREAD, .at = sent->last, .node = leader, .peer = m.name);
-        add_isolation(q, l);
         return;
     }
     stall_add(q, REASON_HEARTBEATS_UNSENT, .at = sent->last, .node = leader, .peer = m.name);
     if (!had_majority(l) && l->ending != ENDING_TRANSFER)
         stall_add_more(q, REASON_LEADER_BUSY, .node = leader);
-    if (l->challenge.leader.at.time < middle && l->challenge.leader.is_client_request)
-        stall_add(q, REASON_LAST_REQUEST, .at = l->challenge.leader.at, .node = leader,
-                  .from = l->challenge.leader.at.time,
-                  .text = *l->challenge.leader.name ? l->challenge.leader.name : NULL);
 }
 
 static struct stall_outcome explain_disruption(const struct stall_inquiry *q, const struct loss *l)
@@ -444,10 +412,8 @@ static void add_repeats(const struct stall_inquiry *q, const struct loss *l)
 {
     struct reasons *cause = &q->stall->cause;
     const size_t of_last_loss = cause->count;
-    if (!was_outdated(l) || !stall_add_disruptor(q)) {
-        stall_add_series(q);
+    if (!was_outdated(l) || !stall_add_disruptor(q))
         return;
-    }
     for (size_t i = cause->count - of_last_loss; i < cause->count; i++)
         cause->item[i].is_hidden = true;
 }

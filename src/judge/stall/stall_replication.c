@@ -141,8 +141,6 @@ static struct lag add_lag(const struct stall_inquiry *q, const struct stall_memb
         lag.class = RAFT_L15;
     } else if (keeps_rejecting && !stall_obstacle_is_disk(&o)) {
         add_rejections(q, m);
-        if (rejected->named.index && link->match >= rejected->named.index)
-            stall_add(q, REASON_HAD_ACKNOWLEDGED, .node = m->name, .peer = stall_name(q, leader), .index = link->match);
         lag.class = RAFT_L14;
     } else if (o.kind && (!answers || !stall_obstacle_blocks(&o))) {
         stall_add_obstacle(q, &o);
@@ -221,8 +219,6 @@ static struct stall_outcome explain_announced_commit(const struct stall_inquiry 
                        .duration = t->last.time - t->first.time);
     stall_add(q, REASON_COMMIT_PAST_LOG, .at = t->last, .node = name, .index = leader->announced,
               .other_index = leader->last.index);
-    if (leader->loaded_commit == leader->announced)
-        stall_add(q, REASON_COMMIT_LOADED, .at = leader->loaded_at, .node = name, .from = leader->loaded_at.time);
     return stall_outcome(q, RAFT_T00);
 }
 
@@ -290,17 +286,13 @@ static void blame_catch_up(const struct stall_inquiry *q, const struct stall_mem
 {
     const struct stall_tally *sent = link_to(q, m)->sent;
     const uint64_t middle = stall_window_middle(stall_evidence_window(q));
-    const bool is_on_its_way = stall_transfer_goes_on(q, m, middle);
-    if (!is_on_its_way && MAX(sent[TRAFFIC_ENTRIES].last.time, sent[TRAFFIC_SNAPSHOT].last.time) < middle)
+    if (MAX(sent[TRAFFIC_ENTRIES].last.time, sent[TRAFFIC_SNAPSHOT].last.time) < middle)
         return;
 
     struct reasons *cause = &q->stall->cause;
     for (size_t i = 0; i < cause->count; i++)
         cause->item[i].is_hidden = true;
-    if (is_on_its_way)
-        stall_add_compaction(q, m, cause->count);
-    else
-        add_lag(q, m);
+    add_lag(q, m);
     stall_add(q, REASON_CATCHING_UP, .node = m->name, .peer = stall_name(q, q->stall->period.reign.leader));
 }
 

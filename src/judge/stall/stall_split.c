@@ -42,14 +42,6 @@ static bool share_a_voter(const char *ours, const char *theirs)
     return false;
 }
 
-static void add_side(const struct stall_inquiry *q, const struct side *side)
-{
-    const int leader = side->reign->leader;
-    stall_add(q, REASON_OWN_CLUSTER, .at = side->reign->begin, .node = stall_name(q, side->node),
-              .peer = leader != side->node ? stall_name(q, leader) : NULL, .count = members_voters(side->members),
-              .from = side->reign->begin.time);
-}
-
 static void add_split(const struct stall_inquiry *q, const struct incident *connected, const struct side *client,
                       const struct side *server)
 {
@@ -57,8 +49,6 @@ static void add_split(const struct stall_inquiry *q, const struct incident *conn
     const char *to = stall_name(q, server->node);
     stall_add_headline(q, REASON_TWO_CLUSTERS, .node = from, .peer = to);
     stall_add(q, REASON_NO_COMMON_VOTER, .at = connected->at, .node = from, .peer = to, .text = connected->text);
-    add_side(q, server);
-    add_side(q, client);
     q->stall->class = RAFT_L13;
     q->stall->shape = reasons_shape(&q->stall->cause, 0);
 }

@@ -6,7 +6,6 @@
 
 #include "trace/numbers.h"
 #include "util/text.h"
-#include "verdict/usage_reasons.h"
 
 #define CLOCK_SLACK UINT64_C(10000000) /* ns: the time of an event may be a few ms old */
 #define STEPS_MOST 4
@@ -65,8 +64,8 @@ static void describe_block(const struct incidents *all, const struct incident *i
 
     r->duration = MIN(i->until, all->end) - i->at.time;
     if (i->call < 0) {
-        r->kind = i->duration ? REASON_COMPUTED : REASON_COMPUTING;
-        r->count = i->duration ? MIN(100, i->duration * 100 / (i->until - i->at.time)) : 0;
+        r->kind = REASON_COMPUTED;
+        r->count = MIN(100, i->duration * 100 / (i->until - i->at.time));
         return;
     }
     r->kind = i->call == SYS_nanosleep || i->call == SYS_clock_nanosleep ? REASON_SLEEPING : kinds[i->target];
@@ -127,7 +126,6 @@ void activity_add(struct reasons *out, const struct incidents *all, const struct
     struct reason r = reason_of(all, a);
     r.is_hidden = reasons_report(out, r.source);
     reasons_add(out, r);
-    const size_t number = out->count;
 
     const bool has_failed = r.kind == REASON_DIED || (r.kind == REASON_EXITED && r.status);
     const struct incident *error = has_failed ? incidents_last_error(all, a->incident->process) : NULL;
@@ -139,7 +137,6 @@ void activity_add(struct reasons *out, const struct incidents *all, const struct
                                          .continues = true});
     if (a->state == ACTIVITY_CANNOT_WRITE || a->state == ACTIVITY_SYNCING)
         activity_add_disk_fault(out, all, a->node, r.from);
-    usage_add(out, usage_of(all, a->incident), number);
 }
 
 bool activity_follow(struct reasons *out, const struct incidents *all, const char *node, struct activity_period period,
@@ -191,7 +188,7 @@ static bool is_client(const struct incidents *all, const struct store_process *p
     return false;
 }
 
-bool activity_add_suspects(struct reasons *out, const struct incidents *all, uint64_t from, uint64_t to)
+void activity_add_suspects(struct reasons *out, const struct incidents *all, uint64_t from, uint64_t to)
 {
     size_t count = 0;
     for (const struct incident *i = NULL;
@@ -204,5 +201,4 @@ bool activity_add_suspects(struct reasons *out, const struct incidents *all, uin
                      .kind = REASON_NEW_PROGRAM, .at = i->at, .from = i->at.time, .text = i->text, .is_likely = true});
         count++;
     }
-    return count > 0;
 }

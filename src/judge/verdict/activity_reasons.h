@@ -14,7 +14,7 @@ void activity_add_disk_fault(struct reasons *out, const struct incidents *all, c
  * struct reason. False: the node was idle. */
 bool activity_follow(struct reasons *out, const struct incidents *all, const char *node, struct activity_period period,
                      size_t explains);
-/* Adds the programs that the test first ran between these times. Returns whether there were any. */
-bool activity_add_suspects(struct reasons *out, const struct incidents *all, uint64_t from, uint64_t to);
+/* Adds the programs that the test first ran between these times. */
+void activity_add_suspects(struct reasons *out, const struct incidents *all, uint64_t from, uint64_t to);
 
 #endif

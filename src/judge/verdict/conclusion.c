@@ -3,7 +3,6 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "history/http_reads.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/observed.h"
@@ -19,11 +18,11 @@ static struct exchange_listener *requests_begin(struct conclusion *c, const stru
     struct observed **o = &c->requests[!is_same_event(until, &c->moment.at)];
     observed_free(*o);
     *o = observed_create(run->process, run->processes, until);
-    (*o)->history = o == c->requests ? http_history_create(c->progress.until) : NULL;
     return &(*o)->listener;
 }
 
-struct exchange_listener *conclusion_listen(struct conclusion *c, const struct conclusion_run *run)
+/* The listeners for the walk that first reads the incidents, so that it collects the requests too. */
+static struct exchange_listener *conclusion_listen(struct conclusion *c, const struct conclusion_run *run)
 {
     if (c->incidents || !conclusion_is_red(c))
         return NULL;

@@ -83,7 +83,7 @@ struct conclusion {
     struct crash_site crash_site;           /* of the first process that crashed, which need not be a node */
     struct raft_progress progress;
     struct roles roles;           /* for the account */
-    struct latencies *latencies;  /* NULL without CONCLUSION_ACCOUNT */
+    struct latencies *latencies;  /* only of a run that failed, with CONCLUSION_ACCOUNT */
     struct incidents *incidents;  /* NULL until conclusion_incidents has read them */
     struct observed *requests[2]; /* up to the moment, and up to another event; may be NULL */
     bool is_of_old_release;       /* CONCLUSION_OLD_MOMENT */
@@ -98,8 +98,6 @@ struct conclusion {
 /* What happened to processes, connections and files, up to the failure or the test's teardown. The first call reads
  * the run once more. Never NULL: a run that cannot be read has no incidents. */
 const struct incidents *conclusion_incidents(struct conclusion *c, const struct conclusion_run *run);
-/* The listeners for the walk that first reads the incidents, so that it collects the requests too. */
-struct exchange_listener *conclusion_listen(struct conclusion *c, const struct conclusion_run *run);
 /* The requests up to an event. An event that this walk did not expect takes another. NULL: the run has no streams. */
 const struct observed *conclusion_requests(struct conclusion *c, const struct conclusion_run *run,
                                            const struct flow_at *until);

@@ -58,12 +58,7 @@ static bool is_quote(const struct reason *r)
     case REASON_SAID:
     case REASON_MEANWHILE:
     case REASON_LAST_ERROR:
-    case REASON_HTTP_ERROR:
-    case REASON_THAT_ENTRY:
-    case REASON_ENTRY_IS:
-    case REASON_ENTRY_ABOUT:
-    case REASON_LAST_ENTRY_ABOUT:
-    case REASON_ENTRY_IN_CRASH: return r->text && !r->is_hidden;
+    case REASON_HTTP_ERROR: return r->text && !r->is_hidden;
     default: return false;
     }
 }

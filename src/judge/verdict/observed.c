@@ -9,7 +9,6 @@
 #include <xxhash.h>
 
 #include "formats/fields.h"
-#include "history/http_reads.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -193,8 +192,6 @@ static void describe_request(struct observed_request *q, const char *text, size_
 static void server_see(struct observed *o, const struct exchange *x)
 {
     char text[OBSERVED_HEARD + 1];
-    if (o->history)
-        http_history_add(o->history, x);
     if (!x->request.length || o->requests == REQUESTS_MOST)
         return;
     struct observed_request *q = ARRAY_ADD(o->request, o->requests);
@@ -246,7 +243,6 @@ void observed_free(struct observed *o)
 {
     if (!o)
         return;
-    http_history_destroy(o->history);
     free(o->request);
     free(o);
 }

@@ -40,7 +40,6 @@ struct observed {
     struct observed_request *request;
     size_t requests;
     const struct incidents *incidents; /* of the same run; not owned */
-    struct http_history *history;      /* owned; may be NULL */
     struct exchange_listener listener; /* for incidents_read */
 };
 

@@ -136,17 +136,13 @@ bool reason_is_context(const struct reason *r)
     switch (r->kind) {
     case REASON_MAJORITY_IDLE:
     case REASON_MAJORITY_SILENT:
-    case REASON_NON_VOTER:
     case REASON_NO_TERM_RAISED:
-    case REASON_NO_VOTE_GRANTED:
     case REASON_VOTERS_UNKNOWN:
     case REASON_UNKNOWN:
     case REASON_UNREAD:
     case REASON_LOG_ENDS:
     case REASON_UNFORCED:
-    case REASON_LAST_CONTACT:
-    case REASON_LAST_REQUEST:
-    case REASON_EXAMINED: return true;
+    case REASON_LAST_CONTACT: return true;
     default: return r->is_likely;
     }
 }

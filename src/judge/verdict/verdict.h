@@ -121,7 +121,6 @@ struct verdict {
     struct stalls *stalls; /* owned (conclusion_read); NULL: there is none */
     struct clues *clues; /* owned (conclusion_read); NULL: there are none */
     struct compared_states *states; /* owned (conclusion_read); NULL: the nodes' data were not compared */
-    struct stale_read *stale_read; /* owned (conclusion_read); NULL: there is no such lead */
     struct last_steps *last_steps; /* owned (conclusion_read); NULL: nothing failed, or no account is wanted */
     struct hangs *hangs; /* owned (conclusion_read); NULL: nothing hung */
     struct promise *promise; /* owned (conclusion_read); NULL: no workload reported a broken promise */

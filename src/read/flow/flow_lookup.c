@@ -20,12 +20,6 @@ struct flow_target flow_lookup(const struct flow *f, uint32_t process, int64_t d
                                 .tag = d->tag};
 }
 
-int flow_descriptors_end(const struct flow *f, uint32_t process)
-{
-    const struct process *p = map_get(&f->processes, process);
-    return p ? descriptors_limit(f->descriptors, p->user) : 0;
-}
-
 int flow_output(const struct flow *f, uint32_t process, int64_t descriptor)
 {
     const struct process *p = map_get(&f->processes, process);

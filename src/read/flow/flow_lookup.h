@@ -19,9 +19,6 @@ struct flow_target {
 
 struct flow_target flow_lookup(const struct flow *f, uint32_t process, int64_t descriptor);
 
-/* All descriptors of the process are below this number. */
-int flow_descriptors_end(const struct flow *f, uint32_t process);
-
 /* 1 or 2 if the descriptor is standard output or standard error, or a copy of one of them; else 0. */
 int flow_output(const struct flow *f, uint32_t process, int64_t descriptor);
 

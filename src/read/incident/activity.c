@@ -41,23 +41,8 @@ static bool is_pause(const struct incident *i, struct activity_period p)
     return pauses && i->at.time <= middle_of(p) && i->until > middle_of(p);
 }
 
-/* A program that tests for a file, or removes one, expects that it may be absent. One that opens a file needs it. */
-static bool is_expected_absence(const struct incident *i)
-{
-    static const int calls[] = {SYS_access, SYS_faccessat, SYS_faccessat2, SYS_stat,   SYS_lstat,    SYS_newfstatat,
-                                SYS_statx,  SYS_readlink,  SYS_readlinkat, SYS_unlink, SYS_unlinkat, SYS_rmdir};
-    for (size_t k = 0; k < sizeof calls / sizeof *calls; k++) {
-        if (i->call == calls[k])
-            return i->error == ENOENT;
-    }
-    return false;
-}
-
 static bool is_lasting_failure(const struct incident *i, struct activity_period p)
 {
-    if (is_expected_absence(i))
-        return false;
-
     /* Failed connects are about the peer, and binds that were repaired are over. */
     const bool is_own = i->call != SYS_connect && i->call != SYS_bind;
     return is_own && i->count >= REPEATS && covers(i->at.time, i->last.time, p) && is_new(i, p);
@@ -105,7 +90,6 @@ static enum activity_state state_of(const struct incidents *all, const struct in
 {
     switch (i->kind) {
     case INCIDENT_CALL_FAILED: return state_of_failure(all, i, p);
-    case INCIDENT_CALL_RETRIED: return is_lasting_failure(i, p) ? ACTIVITY_FAILING : ACTIVITY_IDLE;
     case INCIDENT_SLOW_SYNC: return is_long_sync(i, p) ? ACTIVITY_SYNCING : ACTIVITY_IDLE;
     case INCIDENT_BLOCKED: return state_of_block(i, p);
     case INCIDENT_INTERRUPTED: return keeps_computing(i, p) ? ACTIVITY_COMPUTING : ACTIVITY_IDLE;
@@ -125,9 +109,7 @@ static bool replaces(enum activity_state state, const struct incident *i, const 
         return !best->state || state < best->state;
     if (state == ACTIVITY_SYNCING)
         return sync_begin(i) < sync_begin(best->incident);
-    if (state == ACTIVITY_COMPUTING) /* Only a measured processor time has a duration. */
-        return i->duration > best->incident->duration;
-    return state == ACTIVITY_FAILING && i->kind == INCIDENT_CALL_FAILED && best->incident->kind != i->kind;
+    return state == ACTIVITY_COMPUTING && i->duration > best->incident->duration;
 }
 
 /* The end of a killed process is that of its last event, which may be long before the kill. */

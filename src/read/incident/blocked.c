@@ -1,5 +1,4 @@
-/* Calls that blocked for long, calls that fail again and again, and times without any call. */
-#include <errno.h>
+/* Calls that blocked for long, and long computations. */
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -16,10 +15,7 @@
 #define STUCK_SHORTEST MILLISECONDS(250)
 #define WAIT_SHORTEST MILLISECONDS(1000)
 #define LATE_SHORTEST MILLISECONDS(50)
-#define STOP_DELAY MILLISECONDS(20)     /* from the time of a kill(2) to the last event of its target */
-#define RETRIES 5                       /* a call that fails less often is a search for a file, or a feature test */
-#define RETRIES_SPAN MILLISECONDS(1000) /* and so is a burst */
-#define RETRY_SLOTS 32
+#define STOP_DELAY MILLISECONDS(20) /* from the time of a kill(2) to the last event of its target */
 #define SYNCED_SLOTS 16
 #define THREADS_MOST 65536
 #define NO_CALL (-1)
@@ -49,11 +45,6 @@ struct thread_call {
     struct processor_time used;
 };
 
-struct retry {
-    uint64_t key, count;
-    struct flow_at first;
-};
-
 struct synced_file {
     uint64_t key; /* of its path */
     uint64_t syncs;
@@ -67,7 +58,6 @@ struct process_calls {
     struct flow_at latest; /* its latest event */
     struct flow_at quiet;  /* the event before its latest long time without events */
     uint64_t quiet_until;  /* 0: there was none, or it has its record */
-    struct retry retry[RETRY_SLOTS];
     struct synced_file synced[SYNCED_SLOTS];
 };
 
@@ -98,8 +88,6 @@ static bool uses_file(const struct collector *c, const struct store_process *p, 
 /* A program does not expect these calls to take long, whichever of its threads makes them. */
 static bool is_stuck(const struct collector *c, const struct store_process *p, const struct thread_call *t)
 {
-    if (t->call == NO_CALL)
-        return false;
     if (call_syncs(t->call)) /* A sync that returned has a record of its own. */
         return t->phase == CALL_BEGUN;
     return t->call == SYS_connect || takes_path(t->call) || is_lock(t) || call_puts_to(t->call) == 0 ||
@@ -110,7 +98,7 @@ static bool is_stuck(const struct collector *c, const struct store_process *p, c
 static bool is_wait(int call)
 {
     return call == SYS_read || call == SYS_readv || call == SYS_recvfrom || call == SYS_recvmsg || call == SYS_futex ||
-           call == SYS_nanosleep || call == SYS_clock_nanosleep || call == SYS_wait4 || call == NO_CALL;
+           call == SYS_nanosleep || call == SYS_clock_nanosleep || call == SYS_wait4;
 }
 
 /* A wrapper script or a helper process beside a server waits all the time. */
@@ -271,54 +259,6 @@ static void call_begin(const struct collector *c, struct thread_call *t, const s
     memcpy(t->argument, event->argument, sizeof t->argument);
 }
 
-/* ---- calls that fail ---- */
-
-/* These errors are ordinary answers, or have records of their own. */
-static bool is_expected(int call, int error)
-{
-    static const int errors[] = {EAGAIN, EINTR,      EINPROGRESS, EALREADY,   ETIMEDOUT, ECHILD,
-                                 ENOTTY, ESPIPE,     EEXIST,      ENOSYS,     EINVAL,    ENOTCONN,
-                                 EPIPE,  ECONNRESET, ESRCH,       EOPNOTSUPP, EBADF,     ENOPROTOOPT};
-    for (size_t i = 0; i < sizeof errors / sizeof *errors; i++) {
-        if (error == errors[i])
-            return true;
-    }
-    return call == SYS_connect || call == SYS_bind || call == SYS_epoll_ctl;
-}
-
-static void see_failure(struct collector *c, const struct store_process *p, const struct trace_event *event)
-{
-    const int error = (int)-event->result;
-    if (is_expected(event->call, error) || !collector_is_server(c, p))
-        return;
-
-    const struct trace_bytes name = event->input[0].data ? event->input[0] : event->input[1];
-    const bool has_path = call_puts_to(event->call) < 0 && name.data;
-    const uint64_t shape = map_pair_key((uint64_t)event->call, (uint64_t)error);
-    const uint64_t key = map_pair_key(shape, has_path ? map_key(name.data, name.length) : 0);
-    struct retry *r = &collector_state(c, p)->calls->retry[key % RETRY_SLOTS];
-    if (r->key != key)
-        *r = (struct retry){.key = key, .first = flow_at(event)};
-    if (++r->count < RETRIES || event->time < r->first.time + RETRIES_SPAN)
-        return;
-
-    char *path = target_of(c, event);
-    if (!path || !files_is_system(path)) {
-        const struct flow_at at = flow_at(event);
-        struct incident *i =
-            records_fold(c, INCIDENT_CALL_RETRIED, p, records_key(c, INCIDENT_CALL_RETRIED, p, key), &at);
-        if (i->count == 1) {
-            i->at = r->first;
-            i->count = r->count;
-            i->call = event->call;
-            i->error = error;
-            i->shape = shape;
-            text_copy(path ? path : "", i->text, sizeof i->text);
-        }
-    }
-    free(path);
-}
-
 /* ---- events ---- */
 
 /* A send has the time at which it began, and any other call the time at which it returned. */
@@ -329,10 +269,10 @@ static void see_return(struct collector *c, const struct store_process *p, struc
     t->phase = CALL_DONE;
     const bool sends = call_puts_to(event->call) == 0;
     const bool waits = call_waits(event->call, event->argument) != CALL_WAITS_NOT;
-    if (!t->was_entered && !t->has_waited && event->time >= t->known + STUCK_SHORTEST) {
+    const bool is_late = !t->has_waited && event->time >= t->known + STUCK_SHORTEST;
+    if (!t->was_entered && waits && !sends && is_late) {
         call_begin(c, t, event);
         t->at.time = t->known;
-        t->call = waits && !sends ? event->call : NO_CALL;
         block_add(c, p, t, event->time, event->time);
     } else if (t->was_entered && !sends) {
         block_add(c, p, t, event->time, event->time);
@@ -378,10 +318,6 @@ static void see_thread(struct collector *c, const struct store_process *p, struc
         call_begin(c, t, event);
         t->phase = CALL_BEGUN;
     } else if (event->code == TRACE_CLOCK && t->phase == CALL_DONE) {
-        if (!t->has_waited && event->time >= t->known + WAIT_SHORTEST) {
-            const struct flow_at since = {event->process, event->sequence, t->known, event->thread};
-            block_add(c, p, &(struct thread_call){.call = NO_CALL, .at = since}, event->time, event->time);
-        }
         t->has_waited &= event->time == t->known;
     }
     t->known = event->time;
@@ -503,20 +439,17 @@ void blocked_see(struct collector *c, const struct store_process *p, const struc
     see_stillness(c, p, calls, event);
     see_thread(c, p, &calls->thread[event->thread], event);
 
-    if (event->code >= 0 && event->complete && event->result < 0) {
-        see_failure(c, p, event);
-    } else if (event->code >= 0 && event->complete && call_syncs(event->call)) {
+    if (event->code >= 0 && event->complete && event->result >= 0 && call_syncs(event->call))
         see_sync(c, calls, event);
-    } else if (event->code == TRACE_INTERRUPTED && collector_is_server(c, p)) {
+    else if (event->code == TRACE_INTERRUPTED && collector_is_server(c, p))
         see_interrupt(c, p, &calls->thread[event->thread], event);
-    }
 }
 
 /* ---- the end of the pass ---- */
 
-/* A call, or the time that it took, is recorded when it returns. That may be after the reading has stopped. */
-static void look_ahead(struct collector *c, struct store *s, const struct store_process *p, struct thread_call *t,
-                       uint64_t end)
+/* A call, or the time that it took, is recorded when it returns. That may be after the reading has stopped. A stream
+ * that ends says nothing: a call that never returns may have no record. */
+static void look_ahead(struct collector *c, struct store *s, const struct store_process *p, struct thread_call *t)
 {
     struct trace_event event = {.code = TRACE_TIME};
     const uint64_t next = collector_state(c, p)->calls->next;
@@ -526,11 +459,6 @@ static void look_ahead(struct collector *c, struct store *s, const struct store_
            event.code != TRACE_SWITCH)
         see_thread(c, p, t, &event);
     stream_close(st);
-
-    if (next >= p->events && p->complete && !t->has_waited) {
-        const struct flow_at since = {p->number, next - 1, t->known, 0};
-        block_add(c, p, &(struct thread_call){.call = NO_CALL, .at = since}, INCIDENT_NEVER, end);
-    }
 }
 
 static void process_finish(struct collector *c, struct store *s, const struct store_process *p, uint64_t end)
@@ -547,7 +475,7 @@ static void process_finish(struct collector *c, struct store *s, const struct st
     end = until < end ? until : end;
     struct thread_call *running = calls->threads ? &calls->thread[calls->running] : NULL;
     if (running && state->listens && running->phase != CALL_BEGUN)
-        look_ahead(c, s, p, running, end);
+        look_ahead(c, s, p, running);
     for (const struct thread_call *t = calls->thread; t < calls->thread + calls->threads; t++) {
         if (t->phase == CALL_BEGUN)
             block_add(c, p, t, until, end);

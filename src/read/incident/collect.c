@@ -4,7 +4,6 @@
 
 #include "log/complaints.h"
 #include "incident/collector.h"
-#include "incident/work.h"
 #include "store/live.h"
 #include "store/redact.h"
 #include "util/alloc.h"
@@ -28,7 +27,6 @@ static void see_event(struct collector *c, const struct trace_event *event)
     files_see(c, p, event);
     exits_see(c, p, event);
     flow_event(c->flow, event);
-    usage_see(c, p, event);
     if (event->sequence + 1 < p->events)
         return;
     output_end(c, p);
@@ -95,9 +93,6 @@ static void finish(struct collector *c, struct store *s, bool may_have_teardown,
         all->end = c->teardown.begin;
     all->sync = c->longest_sync;
     lives_finish(c, all->end);
-    memory_finish(c);
-    all->usage = c->usage;
-    all->usages = c->usages;
     host_table_read(&all->hosts, s);
     network_finish(c, &all->hosts);
     settings_finish(c, all);
@@ -114,9 +109,9 @@ static void finish(struct collector *c, struct store *s, bool may_have_teardown,
     map_fini(&c->by_pid);
 }
 
-static struct incidents *collect(struct store *s, const struct store_process *process, size_t processes,
-                                 const struct flow_at *until, bool may_have_teardown, struct work_period *period,
-                                 size_t periods, struct exchange_listener *listener)
+struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes,
+                                 const struct flow_at *until, bool may_have_teardown,
+                                 struct exchange_listener *listener)
 {
     struct incidents *all = xcalloc(1, sizeof *all);
     if (!store_has(s, STORE_STREAMS)) {
@@ -135,8 +130,6 @@ static struct incidents *collect(struct store *s, const struct store_process *pr
     c->stops_early = until != NULL;
     c->process = process;
     c->processes = processes;
-    if (periods)
-        work_attach(c, &handler, period, periods);
     c->flow = flow_create(&handler);
     lives_init(c);
 
@@ -148,7 +141,6 @@ static struct incidents *collect(struct store *s, const struct store_process *pr
     if (good && until)
         read_last_words(c, s, until, all->end);
     finish(c, s, may_have_teardown, all);
-    work_finish(c);
     free(c);
     if (good)
         return all;
@@ -156,26 +148,11 @@ static struct incidents *collect(struct store *s, const struct store_process *pr
     return NULL;
 }
 
-struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes,
-                                 const struct flow_at *until, bool may_have_teardown,
-                                 struct exchange_listener *listener)
-{
-    return collect(s, process, processes, until, may_have_teardown, NULL, 0, listener);
-}
-
-struct incidents *incidents_read_work(struct store *s, const struct store_process *process, size_t processes,
-                                      const struct flow_at *until, struct work_period *period, size_t periods,
-                                      struct exchange_listener *listener)
-{
-    return collect(s, process, processes, until, true, period, periods, listener);
-}
-
 void incidents_free(struct incidents *all)
 {
     if (!all)
         return;
     free(all->exit);
-    free(all->usage);
     for (size_t i = 0; i < all->servers; i++)
         incident_settings_free(all->server[i].setting, all->server[i].settings);
     free(all->server);

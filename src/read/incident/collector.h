@@ -4,7 +4,6 @@
 
 #include "flow/flow_lookup.h"
 #include "incident/incident.h"
-#include "incident/usage.h"
 #include "protocol/exchange.h"
 #include "util/map.h"
 
@@ -67,9 +66,6 @@ struct process_state {
     size_t threads;
     struct output *output; /* NULL: no unfinished lines */
 
-    uint64_t descriptor_limit; /* 0: it has neither read nor set RLIMIT_NOFILE */
-    struct memory *memory;     /* NULL: it is not followed */
-
     struct sent_signal stop;        /* the first SIGTERM, SIGINT or SIGQUIT that it received; the sender is not set */
     bool ends_late;                 /* after the reading stopped, at its own error message */
     bool has_ended;                 /* its last event was read */
@@ -108,7 +104,7 @@ struct collector {
     const struct trace_event *event; /* the current one */
 
     struct record_ring ring[INCIDENT_KINDS];
-    size_t left_out;        /* uses of files and usages for which there was no room */
+    size_t left_out;        /* uses of files for which there was no room */
     struct map *last_lines; /* of the result */
     struct map open;        /* records that repeats are folded into, by key */
     uint64_t disturbed;     /* ns: the latest fault or signal */
@@ -121,9 +117,6 @@ struct collector {
     struct map files;  /* struct tracked_file, by path */
     struct map unread; /* the bytes in each pipe, as an int64_t, by its channel */
     struct complaints *complaints, *warnings;
-    struct work *work; /* NULL: nobody asked for it */
-    struct usage *usage;
-    size_t usages;
     bool has_disk_fault;
     bool stops_early;  /* The reading ends at an event, so later signals are not seen. */
     bool is_replacing; /* DRD's operator has begun to replace a member, and has not renewed it yet. */
@@ -181,7 +174,6 @@ bool teardown_is_confirmed(const struct collector *c, uint64_t end);
 void network_address_text(struct trace_bytes bytes, char out[FLOW_ADDRESS_MAX]);
 void network_attach(struct flow_handler *handler);
 void network_see(struct collector *c, const struct store_process *p, const struct trace_event *event);
-bool network_has_ended(const struct flow_end *end); /* its owner has read the end of the stream, or a reset */
 void network_finish(struct collector *c, const struct host_table *hosts);
 
 /* files.c */
@@ -219,22 +211,6 @@ void disk_see(struct collector *c, const struct store_process *p, const struct t
 void disk_see_failure(void *collector, const struct flow_failure *failure);
 void disk_see_sync(struct collector *c, const struct store_process *p, const char *path, uint64_t duration,
                    const struct flow_at *at);
-
-/* usage.c */
-struct usage *usage_slot(struct collector *c, enum usage_kind kind, const struct store_process *p); /* NULL: no room */
-void usage_see(struct collector *c, const struct store_process *p,
-               const struct trace_event *event); /* after the flow */
-void usage_see_failure(struct collector *c, const struct incident *failure, const struct flow_at *at);
-
-/* memory.c */
-void memory_see(struct collector *c, const struct store_process *p, const struct trace_event *event);
-void memory_finish(struct collector *c); /* after lives_finish */
-
-/* work.c */
-struct work_period;
-void work_attach(struct collector *c, struct flow_handler *handler, struct work_period *period, size_t periods);
-void work_see_sync(struct collector *c, const char *path, uint64_t duration, const struct flow_at *at);
-void work_finish(struct collector *c);
 
 /* blocked.c */
 void blocked_see(struct collector *c, const struct store_process *p, const struct trace_event *event);

@@ -28,7 +28,6 @@ static void add_failure(struct collector *c, int call, int error, const char *pa
     const uint64_t shape = map_pair_key((uint64_t)call, (uint64_t)error);
     struct incident *i = records_fold(c, INCIDENT_CALL_FAILED, p, records_key(c, INCIDENT_CALL_FAILED, p, shape), at);
     i->error = error;
-    usage_see_failure(c, i, at);
     if (i->count > 1)
         return;
     i->call = call;
@@ -108,7 +107,6 @@ void disk_see_sync(struct collector *c, const struct store_process *p, const cha
     if (!collector_is_server(c, p))
         return;
 
-    work_see_sync(c, path, duration, at);
     struct incident *longest = &c->longest_sync;
     if (!longest->count || duration > longest->duration) {
         *longest = (struct incident){.kind = INCIDENT_SLOW_SYNC, .process = p, .count = 1, .duration = duration};

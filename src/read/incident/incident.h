@@ -38,10 +38,7 @@ enum incident_kind {
     INCIDENT_CALL_FAILED,
     /* Syncs of the file `text` took 100 ms or more. The longest took `duration` and ended at `longest`. */
     INCIDENT_SLOW_SYNC,
-    /* `process` made connections that `other` accepted at the address `text`. They carried `bytes`.
-     * `detail` is the host from which they arrived, if that was translated. `greetings` counts those that began
-     * without TLS [0] and with it [1], and `answers` those that `other` answered in that way. `upload` is the latest
-     * large request, and `uploads` counts such requests. */
+    /* `process` made connections that `other` accepted at the address `text`. They carried `bytes`. */
     INCIDENT_CONNECTED,
     /* `process` lost a connection to the server `other`. `error` is 0 if the peer died or a fault cut it. */
     INCIDENT_CONNECTION_LOST,
@@ -60,12 +57,10 @@ enum incident_kind {
      * directory, `detail` the file with the latest such write, `last` that write. `syncs` counts the process's syncs.
      */
     INCIDENT_FILE_UNSYNCED,
-    /* A thread was in `call` from `at` to `until`; `call` -1: the process made no call. `target` says what `text` is,
+    /* A thread was in `call` from `at` to `until`; `call` -1: it computed. `target` says what `text` is,
      * `detail` names a standard stream, and `other` holds the lock or the other end. It had synced the file `syncs`
-     * times. Without a call, `duration` is the processor time that it used at least; 0: not known. */
+     * times. Without a call, `duration` is the processor time that it used at least. */
     INCIDENT_BLOCKED,
-    /* Any other `call` of a server kept failing with `error`. `text` is its path. */
-    INCIDENT_CALL_RETRIED,
     /* The recorder interrupted one thread of a server, because it made no call. */
     INCIDENT_INTERRUPTED,
     /* No thread of the process had an event from `at` to `until`, and a wait with a time limit ended that late. */
@@ -91,12 +86,6 @@ enum incident_data {
 
 enum incident_target { INCIDENT_ON_FILE, INCIDENT_ON_LOCK, INCIDENT_ON_PIPE, INCIDENT_ON_CONNECTION };
 
-/* Bytes that a server read from one connection, without sending any on it. */
-struct incident_upload {
-    struct flow_at first, last;
-    uint64_t bytes;
-};
-
 struct incident {
     enum incident_kind kind;
     const struct store_process *process; /* the subject; of repeats by short-lived clients, the first */
@@ -119,27 +108,15 @@ struct incident {
     enum fault_disk disk;
     enum incident_severity severity;
     uint64_t duration, bytes, syncs;
-    uint32_t greetings[2], answers[2];
-    struct incident_upload upload;
-    uint64_t uploads;
     struct flow_at longest;
     char text[INCIDENT_TEXT]; /* from the recorded program: escape it before printing */
     char detail[INCIDENT_TEXT / 2];
 };
 
-enum incident_origin {
-    INCIDENT_FROM_PROGRAM,
-    INCIDENT_FROM_ARGUMENT, /* a word without an option has no name */
-    INCIDENT_FROM_ENVIRONMENT,
-    INCIDENT_FROM_FILE,    /* one key of a configuration file */
-    INCIDENT_FROM_CONTENT, /* a whole file, such as an id or a certificate; the name is the file's */
-};
-
+/* An option, a variable of the environment, or a key of a configuration file. */
 struct incident_setting {
-    enum incident_origin origin;
-    char *name, *value; /* a long value is cut */
-    uint64_t key;       /* unique on its server, and equal on its peers */
-    uint64_t digest;    /* of the whole value */
+    char *name, *value;    /* a long value is cut */
+    const char *separator; /* between them, as the user writes it */
 };
 
 /* One life of a server. */
@@ -161,8 +138,6 @@ struct incidents {
     size_t left_out;        /* records and uses of files for which there was no room */
     struct node_exit *exit; /* incident/exits.h; by their time */
     size_t exits;
-    struct usage *usage; /* incident/usage.h */
-    size_t usages;
     struct incident_server *server; /* by their start */
     size_t servers;
     struct complaints *complaints; /* may be NULL; the source is the number of a server's first process */

@@ -20,19 +20,11 @@
 
 #define HTTP_LOOKED_AT 2048
 #define TARGET_MOST 95
-#define UPLOAD_LARGE 65536
-#define TLS_ALERT 0x15
-#define TLS_HANDSHAKE 0x16
-
-enum start { START_NONE, START_PLAIN, START_TLS };
 
 struct connection {
     uint64_t key; /* of its INCIDENT_CONNECTED; 0: not counted yet */
     uint64_t early_bytes;
-    enum start start[2];           /* of what each side sent */
-    struct incident_upload upload; /* since the server last sent */
     bool is_lost;
-    bool has_ended[2]; /* for each side */
     bool has_poll_error;
 };
 
@@ -240,7 +232,6 @@ static void see_socket_error(struct collector *c, const struct store_process *p,
     const bool is_unused = !end->connection->paired && end->side == FLOW_CONNECTED && !end->offset[FLOW_RECEIVED];
     const bool is_refusal = error != ECONNRESET && error != EPIPE;
     if (!is_unused || !is_refusal) {
-        connection_of(end->connection)->has_ended[end->side] = true;
         see_lost(c, p, end, error);
     } else if (!connection_of(end->connection)->is_lost) {
         connection_of(end->connection)->is_lost = true;
@@ -322,16 +313,9 @@ static void see_end_of_stream(struct collector *c, const struct store_process *p
     struct flow_end *end = flow_lookup(c->flow, p->number, event->argument[0]).end;
     if (!end || !end->connection || end->connection->nameless)
         return;
-    connection_of(end->connection)->has_ended[end->side] = true;
     const struct store_process *peer = owner_of(c, end->connection->end[!end->side]);
     if (peer && collector_is_gone(c, peer, event->time))
         see_lost(c, p, end, 0);
-}
-
-bool network_has_ended(const struct flow_end *end)
-{
-    const struct connection *connection = end->connection ? end->connection->user : NULL;
-    return connection && connection->has_ended[end->side];
 }
 
 static void see_cut(struct collector *c, const struct store_process *p, int64_t descriptor)
@@ -375,52 +359,6 @@ void network_see(struct collector *c, const struct store_process *p, const struc
         see_call(c, p, event);
 }
 
-/* The host from which the server saw the connection come, if that is not the client's own. */
-static void see_source(const struct flow_connection *pair, struct incident *i)
-{
-    char own[FLOW_ADDRESS_MAX];
-    char seen[FLOW_ADDRESS_MAX];
-    flow_address_text(&pair->end[FLOW_CONNECTED]->local, own, sizeof own);
-    flow_address_text(&pair->end[FLOW_ACCEPTED]->peer, seen, sizeof seen);
-    const int length = port_of(seen) ? (int)(port_of(seen) - seen) : 0;
-    if (length && strncmp(own, seen, (size_t)length + 1) != 0)
-        snprintf(i->detail, sizeof i->detail, "%.*s", length, seen);
-}
-
-/* A TLS record begins with its type, handshake or alert, and the major version 3. Servers that expect TLS answer plain
- * text with an HTTP error that says so. */
-static bool begins_tls(const uint8_t *data, size_t length)
-{
-    const size_t head = length < HTTP_LOOKED_AT ? length : HTTP_LOOKED_AT;
-    const bool is_record = length >= 2 && (data[0] == TLS_HANDSHAKE || data[0] == TLS_ALERT) && data[1] == 3;
-    return is_record || (memmem(data, head, " 400 Bad Request", strlen(" 400 Bad Request")) &&
-                         memmem(data, head, "HTTPS", strlen("HTTPS")));
-}
-
-static void starts_count(struct incident *i, const struct connection *connection, int step)
-{
-    const enum start greeting = connection->start[FLOW_CONNECTED];
-    const enum start answer = connection->start[FLOW_ACCEPTED];
-    if (i && greeting)
-        i->greetings[greeting == START_TLS] += (uint32_t)step;
-    if (i && greeting && answer)
-        i->answers[answer == START_TLS] += (uint32_t)step;
-}
-
-/* Some protocols switch to TLS: NATS after the server's greeting, Consul after one byte of the client. */
-static void see_start(struct incident *i, struct connection *connection, int side, const uint8_t *data, size_t length)
-{
-    if (connection->start[FLOW_ACCEPTED] || connection->start[side] == START_TLS)
-        return;
-
-    const bool is_tls = begins_tls(data, length);
-    starts_count(i, connection, -1);
-    connection->start[side] = is_tls ? START_TLS : START_PLAIN;
-    if (is_tls && *data == TLS_HANDSHAKE)
-        connection->start[FLOW_CONNECTED] = START_TLS;
-    starts_count(i, connection, 1);
-}
-
 static void on_opened(void *context, struct flow_connection *pair, struct flow_end *end)
 {
     struct collector *c = context;
@@ -442,9 +380,6 @@ static void on_opened(void *context, struct flow_connection *pair, struct flow_e
         records_fold(c, INCIDENT_CONNECTED, client, connection->key, &pair->end[FLOW_CONNECTED]->opened);
     i->other = server;
     i->bytes += connection->early_bytes;
-    starts_count(i, connection, 1);
-    if (i->count == 1)
-        see_source(pair, i);
     snprintf(i->text, sizeof i->text, "%s", address);
 }
 
@@ -493,39 +428,17 @@ static void see_response(struct collector *c, struct flow_end *end, const struct
     snprintf(i->detail, sizeof i->detail, "%.*s", (int)target, target ? (const char *)request->data : "");
 }
 
-static void see_upload(struct collector *c, struct connection *connection, size_t length, const struct flow_at *at)
-{
-    struct incident_upload *u = &connection->upload;
-    const bool was_large = u->bytes >= UPLOAD_LARGE;
-    if (!u->bytes)
-        u->first = *at;
-    u->last = *at;
-    u->bytes += length;
-
-    struct incident *i = u->bytes >= UPLOAD_LARGE && connection->key ? records_find(c, connection->key) : NULL;
-    if (!i || u->first.time < i->upload.first.time)
-        return;
-    i->upload = *u;
-    i->uploads += !was_large;
-}
-
 static void on_bytes(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
                      const struct flow_at *at)
 {
     struct collector *c = context;
     struct connection *connection = connection_of(end->connection);
     const struct exchange *x = exchanges_see_bytes(&c->exchanges, end, way, data, length, at);
-    if (end->side == FLOW_ACCEPTED && way == FLOW_RECEIVED)
-        see_upload(c, connection, length, at);
-    else if (end->side == FLOW_ACCEPTED)
-        connection->upload.bytes = 0;
     if (way != FLOW_SENT)
         return;
 
     struct incident *i = connection->key ? records_find(c, connection->key) : NULL;
     *(i ? &i->bytes : &connection->early_bytes) += length;
-    if (data && length)
-        see_start(i, connection, end->side, data, length);
 
     const struct store_process *p = owner_of(c, end);
     if (p && data && end->side == FLOW_ACCEPTED)

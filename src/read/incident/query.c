@@ -24,7 +24,6 @@ const char *const incident_kind_names[INCIDENT_KINDS] = {
     [INCIDENT_FILE_OVERWRITTEN] = "file overwritten",
     [INCIDENT_FILE_UNSYNCED] = "file unsynced",
     [INCIDENT_BLOCKED] = "blocked",
-    [INCIDENT_CALL_RETRIED] = "call retried",
     [INCIDENT_INTERRUPTED] = "interrupted",
     [INCIDENT_STILL] = "stood still",
     [INCIDENT_PROGRAM] = "program",

@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "log/complaints.h"
 #include "incident/collector.h"
@@ -17,7 +18,6 @@
 
 struct settings_file {
     uint64_t key; /* of its path */
-    char *name;
     char *text;
     size_t length;
 };
@@ -29,17 +29,14 @@ struct process_settings {
     size_t files;
 };
 
-static void setting_add(struct process_settings *all, enum incident_origin origin, const char *name, size_t name_length,
+static void setting_add(struct process_settings *all, const char *separator, const char *name, size_t name_length,
                         const char *value, size_t value_length)
 {
     if (all->count == SETTINGS_MOST)
         return;
 
-    struct incident_setting s = {.origin = origin, .name = xstrndup(name, name_length)};
-    s.value = xstrndup(value, value_length < VALUE_LONGEST ? value_length : VALUE_LONGEST);
-    s.digest = map_key(value, value_length);
-    s.key = map_pair_key(origin, map_key(name, name_length));
-    *ARRAY_ADD(all->item, all->count) = s;
+    *ARRAY_ADD(all->item, all->count) = (struct incident_setting){
+        xstrndup(name, name_length), xstrndup(value, MIN(value_length, VALUE_LONGEST)), separator};
 }
 
 /* ---- arguments and environment ---- */
@@ -53,7 +50,7 @@ struct arguments {
 static void option_finish(struct arguments *a, const char *value)
 {
     if (a->option)
-        setting_add(a->all, INCIDENT_FROM_ARGUMENT, a->option, strlen(a->option), value, strlen(value));
+        setting_add(a->all, " ", a->option, strlen(a->option), value, strlen(value));
     free(a->option);
     a->option = NULL;
 }
@@ -72,19 +69,16 @@ static void see_argument(void *context, const char *word)
 
     option_finish(a, "");
     if (equals)
-        setting_add(a->all, INCIDENT_FROM_ARGUMENT, word, (size_t)(equals - word), equals + 1, strlen(equals + 1));
+        setting_add(a->all, "=", word, (size_t)(equals - word), equals + 1, strlen(equals + 1));
     else if (is_option)
         a->option = xstrdup(word);
-    else
-        setting_add(a->all, INCIDENT_FROM_ARGUMENT, "", 0, word, strlen(word));
 }
 
 static void see_variable(void *context, const char *entry)
 {
     const char *equals = strchr(entry, '=');
     if (equals)
-        setting_add(context, INCIDENT_FROM_ENVIRONMENT, entry, (size_t)(equals - entry), equals + 1,
-                    strlen(equals + 1));
+        setting_add(context, "=", entry, (size_t)(equals - entry), equals + 1, strlen(equals + 1));
 }
 
 void settings_see_start(struct collector *c, const struct store_process *p, const struct trace_event *event)
@@ -95,7 +89,6 @@ void settings_see_start(struct collector *c, const struct store_process *p, cons
 
     state->settings = xcalloc(1, sizeof *state->settings);
     struct arguments arguments = {.all = state->settings};
-    setting_add(state->settings, INCIDENT_FROM_PROGRAM, "", 0, p->exe, strlen(p->exe));
     trace_each_word(event, "argv", see_argument, &arguments);
     option_finish(&arguments, "");
     trace_each_word(event, "env", see_variable, state->settings);
@@ -111,60 +104,18 @@ static bool is_source_code(const char *path)
     return ending && text_is_any(ending, endings);
 }
 
-/* The C library and the runtimes read these when they first need them, so equal nodes seem to differ in them. */
-static bool is_of_system(const char *path, const char *program)
-{
-    static const char *const files[] = {"/etc/resolv.conf",
-                                        "/etc/host.conf",
-                                        "/etc/hosts",
-                                        "/etc/hostname",
-                                        "/etc/nsswitch.conf",
-                                        "/etc/gai.conf",
-                                        "/etc/networks",
-                                        "/etc/services",
-                                        "/etc/protocols",
-                                        "/etc/passwd",
-                                        "/etc/group",
-                                        "/etc/shadow",
-                                        "/etc/timezone",
-                                        "/etc/locale",
-                                        "/etc/machine-id",
-                                        "/etc/os-release",
-                                        "/etc/lsb-release",
-                                        "/etc/debian_version",
-                                        "/etc/mime.types",
-                                        "/etc/mtab",
-                                        "/etc/fstab",
-                                        "/etc/ld.so",
-                                        "/etc/ssl/",
-                                        "/etc/pki/",
-                                        "/etc/ca-certificates",
-                                        "/etc/crypto-policies/",
-                                        "/etc/java-",
-                                        "/etc/java/",
-                                        "/etc/python",
-                                        "/run/systemd/",
-                                        NULL};
-    static const char java[] = "/bin/java";
-    const size_t home = text_ends(program, java) ? strlen(program) - strlen(java) : 0;
-    const bool is_of_jdk = home && !strncmp(path, program, home) &&
-                           text_starts_any(path + home, (const char *const[]){"/conf/", "/lib/", "/release", NULL});
-    return is_of_jdk || text_starts_any(path, files) || text_ends(path, "/pyvenv.cfg");
-}
-
-static bool may_hold_settings(const struct flow_read *r, const char *program)
+static bool may_hold_settings(const struct flow_read *r)
 {
     const char *path = flow_path_local(r->file->path);
     const bool is_installed = files_is_system(path) && strncmp(path, "/etc/", strlen("/etc/")) != 0;
     const bool is_text = r->data && r->length && !memchr(r->data, '\0', r->length);
-    const bool is_other = strstr(path, "/snapshots/") || is_of_system(path, program);
-    return r->read_only && is_text && !is_installed && !is_other && !is_source_code(path);
+    return r->read_only && is_text && !is_installed && !strstr(path, "/snapshots/") && !is_source_code(path);
 }
 
 void settings_see_read(struct collector *c, const struct store_process *p, const struct flow_read *r)
 {
     struct process_settings *all = collector_state(c, p)->settings;
-    if (!all || r->offset + r->length > FILE_LONGEST || !may_hold_settings(r, p->exe))
+    if (!all || r->offset + r->length > FILE_LONGEST || !may_hold_settings(r))
         return;
 
     const uint64_t key = map_text_key(r->file->path);
@@ -176,7 +127,7 @@ void settings_see_read(struct collector *c, const struct store_process *p, const
     if (f == all->file + all->files) {
         if (r->offset || all->files == FILES_MOST)
             return;
-        all->file[all->files++] = (struct settings_file){.key = key, .name = xstrdup(text_base_name(r->file->path))};
+        all->file[all->files++] = (struct settings_file){.key = key};
     }
     if (r->offset != f->length)
         return;
@@ -189,22 +140,7 @@ void settings_see_read(struct collector *c, const struct store_process *p, const
 
 static void see_pair(void *context, const struct setting_pair *pair)
 {
-    setting_add(context, INCIDENT_FROM_FILE, pair->key, pair->key_length, pair->value, pair->value_length);
-}
-
-/* Keys and ids count as a whole. */
-static void file_parse(struct process_settings *all, const struct settings_file *f)
-{
-    const size_t first_line = strcspn(f->text, "\n");
-    const bool is_one_word = strcspn(f->text, " :") >= first_line && first_line + 1 >= f->length &&
-                             strspn(f->text + strcspn(f->text, "="), "=\n") == strlen(f->text + strcspn(f->text, "="));
-    if (is_one_word || strstr(f->text, "-----BEGIN ")) {
-        setting_add(all, INCIDENT_FROM_CONTENT, f->name, strlen(f->name), f->text,
-                    is_one_word ? first_line : f->length);
-        return;
-    }
-
-    setting_pairs_each(f->text, see_pair, all);
+    setting_add(context, " = ", pair->key, pair->key_length, pair->value, pair->value_length);
 }
 
 /* ---- the end ---- */
@@ -217,7 +153,6 @@ void settings_forget(struct collector *c, const struct store_process *p)
         return;
 
     for (size_t i = 0; i < all->files; i++) {
-        free(all->file[i].name);
         free(all->file[i].text);
     }
     incident_settings_free(all->item, all->count);
@@ -232,18 +167,6 @@ void incident_settings_free(struct incident_setting *item, size_t count)
         free(item[i].value);
     }
     free(item);
-}
-
-/* The same key may occur in several sections, and an option may be repeated. */
-static void keys_number(struct process_settings *all)
-{
-    struct map seen = {0};
-    for (struct incident_setting *s = all->item; s < all->item + all->count; s++) {
-        while (map_get(&seen, s->key))
-            s->key = map_pair_key(s->key, 1);
-        map_put(&seen, s->key, s);
-    }
-    map_fini(&seen);
 }
 
 static bool runs_program_that_listened(const struct collector *c, const struct store_process *p)
@@ -285,9 +208,8 @@ static void server_add(struct collector *c, const struct life *life, struct inci
 
     for (size_t i = 0; i < settings->files; i++) {
         if (settings->file[i].text && !files_is_data(c, settings->file[i].key))
-            file_parse(settings, &settings->file[i]);
+            setting_pairs_each(settings->file[i].text, see_pair, settings);
     }
-    keys_number(settings);
     *ARRAY_ADD(all->server, all->servers) = (struct incident_server){life->main,    p->exe,         life->first->start,
                                                                      life->listens, settings->item, settings->count};
     settings->item = NULL;

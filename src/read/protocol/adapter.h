@@ -124,8 +124,6 @@ void walk_address(struct walk *w, const char *address, const char *id);
 const struct host_table *walk_hosts(const struct walk *w); /* store/host_table.h */
 /* Whether the process has shown one id, and has exchanged Raft messages with another process. */
 bool walk_is_lone(const struct walk *w, uint32_t process);
-/* A message that the process sent gives this address as its own. */
-void walk_announce(struct walk *w, const struct flow_at *at, const char *address);
 
 /* The name of a server that others know by its address. One that is too long is cut, and ends with its digest. */
 void address_name(char out[RAFT_NODE_NAME], const uint8_t *address, size_t length);

@@ -37,10 +37,6 @@ struct latency_talk {
 /* A process that accepts connections. */
 struct server {
     uint32_t process;
-    struct latest_answer {
-        struct latency_kind *kind; /* The table keeps a kind that has a long request; otherwise it is only compared. */
-        uint64_t from, until;
-    } latest, latest_long;
 };
 
 enum outcome { UNANSWERED, ANSWERED, FAILED };
@@ -94,29 +90,6 @@ static void kind_count(struct latency_kind *kind, uint32_t server, enum outcome 
         kind->warm[kind->warms++ % LATENCY_SERVERS] = (struct latency_warm){server, until};
 }
 
-/* Marks the poll if the other request arrived late in it, and was answered at about the same time. */
-static void release_note(const struct latest_answer *poll, const struct latest_answer *other)
-{
-    const uint64_t duration = poll->until - poll->from;
-    const bool arrived_late = other->from > poll->from + duration / 2 && other->from <= poll->until;
-    if (duration < LATENCY_KEPT || poll->kind == other->kind || !arrived_late ||
-        other->until + duration / 4 < poll->until)
-        return;
-    for (size_t i = 0; i < poll->kind->kept; i++)
-        poll->kind->longest[i].may_be_released |= poll->kind->longest[i].until == poll->until;
-}
-
-/* A server may answer a long poll before the request that ends it, or after it. */
-static void releases_note(struct server *server, struct latest_answer answer)
-{
-    release_note(&answer, &server->latest);
-    release_note(&server->latest_long, &answer);
-    if (answer.from >= server->latest.from)
-        server->latest = answer;
-    if (answer.until - answer.from >= LATENCY_KEPT)
-        server->latest_long = answer;
-}
-
 /* A server that hangs does not accept the connection. The address names it. */
 static struct server *server_of(const struct latencies *all, const struct latency_talk *t, const struct flow_end *end)
 {
@@ -157,8 +130,6 @@ static void request_end(struct latencies *all, const struct latency_talk *t, con
         address_of(end, r->address, sizeof r->address);
     }
     kind_count(kind, process, outcome, from, until);
-    if (server && outcome != UNANSWERED)
-        releases_note(server, (struct latest_answer){kind, from, until});
 }
 
 /* ---- connections ---- */

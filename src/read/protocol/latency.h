@@ -27,9 +27,8 @@ struct latency_request {
     uint64_t from, until;    /* ns: until the answer began, the connection was closed, or the run ended */
     struct flow_at at;       /* the answer; without one, the request */
     bool is_answered;
-    bool is_failed;       /* The answer is an error of the server. */
-    bool is_warm;         /* Its server had answered this kind before. */
-    bool may_be_released; /* A request of another kind arrived just before the answer, as one that ends a long poll. */
+    bool is_failed;                       /* The answer is an error of the server. */
+    bool is_warm;                         /* Its server had answered this kind before. */
     uint64_t earlier, earlier_unanswered; /* requests of its kind that had succeeded, or had got no answer */
     char text[LATENCY_TEXT];              /* "POST /kv/put"; LATENCY_BINARY: its longest word, or "" */
     char address[LATENCY_TEXT];           /* of the server */

@@ -172,12 +172,6 @@ bool walk_is_lone(const struct walk *w, uint32_t process)
     return node && node->has_peer && !node->has_changed;
 }
 
-void walk_announce(struct walk *w, const struct flow_at *at, const char *address)
-{
-    if (w->on.announced)
-        w->on.announced(w->on.context, address, at);
-}
-
 /* The id of the node at this end of a connection, by what it said there of itself, or by the address at which others reach it: its process
  * may hold other nodes, too. "": not known. */
 static const char *own_name(const struct walk *w, struct flow_end *end)

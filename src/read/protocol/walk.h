@@ -23,8 +23,6 @@ struct walk_listener {
                     size_t length, const struct flow_at *at);
     void (*frame)(void *context, struct flow_end *end, enum flow_way way, const struct http2_frame *frame,
                   const struct flow_at *at);
-    /* A message of the process gave this address as the process's own. Few protocols do that. */
-    void (*announced)(void *context, const char *address, const struct flow_at *at);
     void (*unsent)(void *context, struct flow_end *end);
     void (*opened)(void *context, struct flow_connection *c, struct flow_end *end);
     void (*closed)(void *context, struct flow_end *end, const struct flow_at *at);

@@ -7,7 +7,6 @@
 #   slow        each sync takes 2 s, and the last command is still waiting at the end
 #   replaced    the leader is partitioned, n2 is elected, and the partition heals
 #   frozen      the same, but a frozen disk silences the leader for 3 s; the test goes on for 8 s
-#   follower    the disk of a follower is frozen for 3 s; the test goes on for 8 s
 #   shrunk      n3 is removed and killed, n2 is killed, and the test ends before that shows as a stall
 # With MESSAGE the test prints that as its failure.
 BUG=none
@@ -38,13 +37,12 @@ replaced)
     put 2 y B
     sleep 1
     ;;
-frozen | follower)
-    if [ "$STALL" = frozen ]; then victim=n1; else victim=n3; fi
-    "$drd" fault disk $victim stall
+frozen)
+    "$drd" fault disk n1 stall
     put_late 1 y B
     sleep 3
-    [ "$STALL" = follower ] || lead 2
-    "$drd" fault disk $victim well
+    lead 2
+    "$drd" fault disk n1 well
     sleep 8
     ;;
 shrunk)

@@ -397,9 +397,7 @@ static void leader_syncs(struct stage *s)
 
 static void leader_is_busy(struct stage *s)
 {
-    const struct raft_message request = {.type = RAFT_CLIENT_REQUEST};
     healthy_start(s);
-    facts_tell(&s->facts, 0, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = &request});
     s->now += 1500;
     elect(s, 1, 2, 2);
     beat(s, 1, 2, 05, END);
@@ -747,33 +745,14 @@ static void entries_after_snapshots_are_rejected(struct stage *s)
     snapshots_are_sent(s, true);
 }
 
-static void snapshot_is_on_its_way(struct stage *s)
-{
-    healthy_start(s);
-    write_entry(s, 02);
-    write_entry(s, 02);
-    facts_state(&s->facts, 0, RAFT_FACT_SNAPSHOT, s->last, 1);
-    struct incident *i = incident(s, INCIDENT_CONNECTED, 0, "127.0.0.3:7000");
-    i->other = &s->process[2];
-    i->upload = (struct incident_upload){{.time = 2000 * MS}, {.time = END * MS}, 700000};
-    while (s->now < END) {
-        answer(s, RAFT_OTHER, 2, 0, 1, true, 0);
-        beat(s, 0, 1, 02, s->now + 1000);
-    }
-}
-
 /* s0 and s1 are the cluster, and s2 asks to join it. */
-static void join(struct stage *s, uint64_t upload_end, bool gets_entries)
+static void join(struct stage *s, bool gets_entries)
 {
     for (uint64_t index = 1; index <= 2; index++) { /* twice, so that the last change did not remove s2 */
         write_entry(s, 02);
         configure(s, 0, index, "0 1");
     }
     beat(s, 0, 1, 02, 1000);
-    struct incident *i = incident(s, INCIDENT_CONNECTED, 0, "127.0.0.3:7000");
-    i->other = &s->process[2];
-    if (upload_end)
-        i->upload = (struct incident_upload){{.time = 2000 * MS}, {.time = upload_end * MS}, 700000};
     while (s->now < END) {
         answer(s, RAFT_OTHER, 2, 0, 0, true, 0);
         if (gets_entries)
@@ -782,29 +761,14 @@ static void join(struct stage *s, uint64_t upload_end, bool gets_entries)
     }
 }
 
-static void joiner_reads_snapshot(struct stage *s)
-{
-    join(s, END, false);
-}
-
-static void joiner_opened_the_connection(struct stage *s)
-{
-    s->now = 2;
-    struct incident *i = incident(s, INCIDENT_CONNECTED, 2, "127.0.0.1:7000");
-    i->other = &s->process[0];
-    i->bytes = 700000;
-    facts_received(&s->facts, 0, 2, 1, 1, 1, HEARTBEAT, 0);
-    join(s, 0, false);
-}
-
 static void joiner_is_sent_entries(struct stage *s)
 {
-    join(s, 0, true);
+    join(s, true);
 }
 
 static void joiner_is_ignored(struct stage *s)
 {
-    join(s, 3000, false);
+    join(s, false);
 }
 
 /* The log of s0 has lost its end, and its stored commit index is still there. */
@@ -1051,7 +1015,7 @@ static const struct {
      RAFT_L09,
      "sync",
      {"after 1.6 s without a heartbeat", "s0 waited 4.0 s for a sync"}},
-    {leader_is_busy, STALL_LEADER_LOST, RAFT_L09, "not sent", {"s0 was busy", "read a client request"}},
+    {leader_is_busy, STALL_LEADER_LOST, RAFT_L09, "not sent", {"s0 was busy"}},
     {follower_returns,
      STALL_LEADER_LOST,
      RAFT_L10,
@@ -1074,12 +1038,7 @@ static const struct {
      {"\ns2 deposed 10 of 10 leaders with a higher term.\n",
       "s2 was removed from the cluster at 1.1 s (index 2), while it was down. It still has the old configuration",
       "a higher term than its own 10"}},
-    {leaders_transfer_for_snapshots,
-     STALL_LEADER_LOST,
-     RAFT_T00,
-     "",
-     {"s2 transferred its leadership to s0", "s2 took a snapshot 5 ms later",
-      "3 of 3 changes of leader were transfers"}},
+    {leaders_transfer_for_snapshots, STALL_LEADER_LOST, RAFT_T00, "", {"s2 transferred its leadership to s0"}},
     {idle_leader_transfers, STALL_LEADER_LOST, RAFT_T00, "", {"s0 transferred its leadership to s1"}},
     {transfer_fails, STALL_LEADER_LOST, RAFT_L09, "not sent", {"s1 became a candidate at 9.5 s"}},
     {transfer_to_stopped_node, STALL_NO_LEADER, RAFT_L01, "down", {"s0 transferred its leadership to s1 at 1.0 s"}},
@@ -1090,23 +1049,12 @@ static const struct {
      STALL_MEMBER,
      RAFT_L15,
      "compacted",
-     {"\nA snapshot takes 3.0 s until s2 has installed it, and s0 compacts its log every 1.0 s",
-      "s2 acknowledges it 1.0 s after it has read"}},
-    {snapshot_is_on_its_way,
-     STALL_MEMBER,
-     RAFT_L12,
-     "not acknowledged",
-     {"probably a snapshot beyond index 1. It read 700,000 bytes in 18.0 s", "s2 needs the entries from index 2 on",
-      "s0 had taken a snapshot of index 3 at 1.0 s"}},
+     {"\nA snapshot takes 3.0 s until s2 has installed it, and s0 compacts its log every 1.0 s"}},
     {member_is_silent, STALL_MEMBER, RAFT_L12, "ignored", {"s2 has not caught up", "answered none"}},
     {member_does_not_pull, STALL_MEMBER, RAFT_L12, "not sent", {"s2 did not ask s0 for entries in that time"}},
     {pulls_are_not_read, STALL_MEMBER, RAFT_L12, "not read", {"s2 asked s0 for entries", "s0 did not read"}},
     {member_rejects, STALL_MEMBER, RAFT_L14, "gap", {"followed index 2 (term 1). The log of s2 ends at index 1"}},
-    {member_rejects_in_no_time,
-     STALL_MEMBER,
-     RAFT_L14,
-     "rejected",
-     {"in 10 round trips", "followed index 1", "s2 had acknowledged index 1"}},
+    {member_rejects_in_no_time, STALL_MEMBER, RAFT_L14, "rejected", {"in 10 round trips", "followed index 1"}},
     {snapshot_is_refused_in_no_time, STALL_MEMBER, RAFT_L15, "rejected", {"for index 5", "s2 refused 10 of them"}},
     {votes_are_refused_in_no_time,
      STALL_NO_LEADER,
@@ -1134,16 +1082,6 @@ static const struct {
     {lease_runs_out, STALL_NO_COMMIT, RAFT_L06, "not read", {"could not commit index 3 for 99 ms"}},
     {files_were_copied, STALL_NO_LEADER, RAFT_L01, "former id", {"s2 now has the id 1. That is also the id of s1."}},
     {member_was_removed, STALL_MEMBER, RAFT_L16, "not a member", {"the membership change at index 2 removed it"}},
-    {joiner_reads_snapshot,
-     STALL_MEMBER,
-     RAFT_L16,
-     "not a member",
-     {"\ns2 waits for the end of a large message from s0", "s2 is still catching up"}},
-    {joiner_opened_the_connection,
-     STALL_MEMBER,
-     RAFT_L16,
-     "not a member",
-     {"\ns2 waits for the end of a large message from s0", "Their connection has carried"}},
     {joiner_is_sent_entries, STALL_MEMBER, RAFT_L16, "not a member", {"none was read", "s2 is still catching up"}},
     {joiner_is_ignored, STALL_MEMBER, RAFT_L16, "not a member", {"\ns2 is not in the configuration of s0"}},
     {commit_is_past_log,
@@ -1151,7 +1089,7 @@ static const struct {
      RAFT_T00,
      "",
      {"s0, leader of term 1, announced a commit index without its entry",
-      "\ns0 announces commit index 67, but its log ends at index 2", "s0 read that commit index from its files"}},
+      "\ns0 announces commit index 67, but its log ends at index 2"}},
     {commit_is_not_announced,
      STALL_NO_COMMIT,
      RAFT_T00,
@@ -1190,7 +1128,7 @@ static void an_effect_is_not_reported_as_the_cause(void **state)
 {
     struct finding f;
     (void)state;
-    find(&f, joiner_reads_snapshot, STALL_MEMBER);
+    find(&f, joiner_is_sent_entries, STALL_MEMBER);
     assert_null(strstr(f.text, "is not in the configuration"));
     find(&f, commit_is_past_log, STALL_NO_COMMIT);
     assert_null(strstr(f.text, "could not commit"));
@@ -1344,7 +1282,7 @@ static void servers_that_each_bootstrapped_are_found(void **state)
     find_split(&f, two_leaders_that_meet);
     assert_int_equal(f.class, RAFT_L13);
     assert_non_null(strstr(f.text, "s1 has not joined s2"));
-    assert_non_null(strstr(f.text, "s1 follows s0, which has led a cluster of 2 voters"));
+    assert_non_null(strstr(f.text, "their configurations share no voter"));
 
     find_split(&f, two_leaders);
     assert_false(f.is_stall);
@@ -1544,42 +1482,6 @@ static void the_time_between_heartbeats_is_no_lost_contact(void **state)
     assert_non_null(strstr(f.text, "No majority had answered s0 for 600 ms"));
 }
 
-static void returns_with_its_term(struct stage *s, bool hears_a_voter)
-{
-    healthy_start(s);
-    for (uint64_t term = 2; term < 8; term++) {
-        while (s->now < term * 1000) {
-            facts_sent(&s->facts, 0, 2, 1, 1, 1, HEARTBEAT, s->commit);
-            beat(s, 0, 1, 02, s->now + BEAT);
-        }
-        stand_alone(s, 2, term);
-        if (hears_a_voter)
-            answer(s, RAFT_REQUEST_VOTE_RESULT, 1, 2, 1, false, 0);
-    }
-    answer(s, RAFT_APPEND_ENTRIES_RESULT, 2, 0, 7, false, 0);
-}
-
-static void returns_from_a_partition(struct stage *s)
-{
-    returns_with_its_term(s, false);
-}
-
-static void misses_only_the_leader(struct stage *s)
-{
-    returns_with_its_term(s, true);
-}
-
-static void a_candidate_that_hears_nobody_may_be_partitioned(void **state)
-{
-    struct finding f;
-    (void)state;
-    find(&f, returns_from_a_partition, STALL_LEADER_LOST);
-    assert_non_null(strstr(f.text, "received no Raft message from any voter for 5.0 s"));
-    find(&f, misses_only_the_leader, STALL_LEADER_LOST);
-    assert_true(f.is_stall);
-    assert_null(strstr(f.text, "partitioned"));
-}
-
 /* ---- fingerprints of earlier versions ---- */
 
 static void phrase_is(void (*scene)(struct stage *), const char *expected)
@@ -1650,7 +1552,6 @@ int main(void)
         cmocka_unit_test(a_step_down_may_be_part_of_a_shutdown),
         cmocka_unit_test(an_unseen_step_down_has_only_bounds),
         cmocka_unit_test(the_time_between_heartbeats_is_no_lost_contact),
-        cmocka_unit_test(a_candidate_that_hears_nobody_may_be_partitioned),
         cmocka_unit_test(the_phrases_in_old_fingerprints_stay),
         cmocka_unit_test(an_idle_transfer_keeps_its_old_class_for_an_alias),
     };

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "protocol/adapters/etcd.h"
-#include "protocol/entry_names.h"
 #include "util/alloc.h"
 
 void etcd_id(char out[RAFT_NODE_NAME], uint64_t id)
@@ -102,15 +101,6 @@ static uint64_t read_round(const uint8_t *entry, size_t length)
     return round;
 }
 
-/* A proposed entry has no index and no term yet. */
-static void proposal_read(const uint8_t *entry, size_t length)
-{
-    size_t size = 0;
-    const uint8_t *data = pb_find(entry, length, 4, &size);
-    if (data)
-        entry_names_see_proposal(pb_number(entry, length, 1) ? 'm' : 'c', data, size);
-}
-
 struct fields {
     uint64_t type, log_term, index, hint;
     bool reject;
@@ -136,8 +126,6 @@ static bool fields_read(struct raft_message *m, struct fields *f, const uint8_t 
         case 7:
             if (f->type == ETCD_APPEND && !entry_add(m, b.data, b.length))
                 return false;
-            if (f->type == ETCD_PROPOSAL)
-                proposal_read(b.data, b.length);
             if (f->type == ETCD_READ_INDEX || f->type == ETCD_READ_INDEX_RESPONSE)
                 m->round = read_round(b.data, b.length);
             break;

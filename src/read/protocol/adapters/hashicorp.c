@@ -222,8 +222,6 @@ static void introduce(struct walk *w, struct way *way, const struct flow_at *at,
     const bool is_sent = way->direction == FLOW_SENT;
     char announced[RAFT_NODE_NAME];
     memcpy(announced, m->from, sizeof announced);
-    if (is_sent && *announced)
-        walk_announce(w, at, m->from);
     listener_name(way, listener);
     if (!asks && !*m->from)
         memcpy(m->from, listener, sizeof listener);

@@ -1,6 +1,6 @@
 #!/bin/sh
-# What held the descriptors, the disk or the memory of a node; and the log and the blocked call of a single server.
-#   usage.sh BUILD SCRATCH
+# The log and the blocked call of a single server.
+#   lone_server.sh BUILD SCRATCH
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x /usr/bin/python3 ] || exit 77
@@ -26,32 +26,9 @@ noisy=$!
 "$drd" record -o hung.drd -- /usr/bin/python3 -S server.py 3 >/dev/null 2>&1 &
 hung=$!
 
-recorders=
-for scene in leak files disk grows flat; do
-    "$drd" record -o $scene.drd -- /usr/bin/python3 -S "$here/usage.py" $scene >/dev/null 2>&1 &
-    recorders="$recorders $!"
-done
-for scene in grows flat; do
-    wait_for test -s $scene.pid
-    kill -9 "$(cat $scene.pid)"
-done
-# shellcheck disable=SC2086
-wait $recorders || true
 wait_for test -e logged
 kill $noisy
 wait $noisy || true
-
-explain leak.drd
-says 'n1 holds 4[0-9] connections accepted on 127.0.0.1:[0-9]* \(limit: 48\)'
-says 'from process [^ ]* \(127.0.0.7\)\. The peer had closed 4[0-9], and n1 had not'
-explain files.drd
-says 'n1 holds 4[0-9] open files at [^ ]*files/segments/'
-explain disk.drd
-says 'n1 had added 4[0-9.]* KiB to 5 files in [^ ]*disk/segments/'
-explain grows.drd
-says 'memory that n1 had mapped was .* and grew to .* before its SIGKILL'
-explain flat.drd
-omits 'memory'
 
 explain noisy.drd
 says 'SAID n1 logs "the certificate of the backup target is invalid" [0-9]* times'
@@ -69,3 +46,20 @@ says '1 run, 0 failures'
 omits 'NOT JUDGED'
 kill $hung
 wait $hung || true
+
+# A call that never returns may have no record. That does not show that the node made no call.
+cat >idle.c <<'END'
+#include <netinet/in.h>
+#include <sys/socket.h>
+int main(void)
+{
+    const struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    const int listener = socket(AF_INET, SOCK_STREAM, 0);
+    return bind(listener, (const struct sockaddr *)&address, sizeof address) || listen(listener, 1) || accept(listener, 0, 0);
+}
+END
+cc -o idle idle.c
+expect 1 "$drd" simulate -o idle.drd -- sh -c 'DRD_NODE=n1 ./idle & sleep 10; echo "FAIL: n1 has no client"; exit 1'
+explain -v idle.drd
+says 'n1 has no client'
+omits 'no system call|computed'
