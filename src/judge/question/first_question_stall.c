@@ -20,6 +20,7 @@ enum asking {
     ASK_REFUSAL, /* Why did it refuse? */
     ASK_RETRY,   /* Why did it repeat a request that was rightly refused? */
     ASK_ORIGIN,  /* Why did the field change? */
+    ASK_STAND,   /* Why did a pre-vote not lead to an election? */
 };
 
 enum party { NODE, PEER, LEADER };
@@ -33,6 +34,7 @@ static const struct stall_question {
 } questions[] = {
     {REASON_NOT_ANNOUNCED, NODE, ASK_FIELD, "commit"},
     {REASON_VOTES_UNUSED, NODE, ASK_FIELD, "role=leader"},
+    {REASON_PRE_VOTES_UNUSED, NODE, ASK_STAND, "role=leader"},
     {REASON_VOTERS_UNKNOWN, NODE, ASK_FIELD, "role=leader"},
     {REASON_REFUSED, NODE, ASK_REFUSAL, NULL},
     {REASON_REJECTION_IGNORED, PEER, ASK_REQUEST, NULL},
@@ -221,6 +223,26 @@ static bool step_ask(const struct inquiry *q)
                     q->error);
 }
 
+/* If DRD cannot follow the code that changes the role, the listing shows how far the last pre-vote got. */
+static bool pre_vote_ask(const struct inquiry *q)
+{
+    char step[STEP_NAME_SIZE];
+    const struct fact_anchor *fact;
+    for (size_t i = anchors_facts(q->why, q->subject.process, &fact); i--;) {
+        const struct fact_anchor *f = &fact[i];
+        const bool is_grant =
+            f->kind == RAFT_FACT_RECEIVED && f->type == RAFT_REQUEST_VOTE_RESULT && f->value[ANCHOR_SUCCESS];
+        if (!is_grant || f->node != q->subject.node || f->at.sequence > q->subject.event)
+            continue;
+        snprintf(q->answer->title, WHY_TEXT,
+                 "%s started no election after the pre-vote of %s:", step_node_name(&q->why->names, f->node),
+                 step_name(&q->why->names, f->node, &f->step, step));
+        return ask_step(q->why, &(struct why_subject){f->node, f->at.process, f->at.sequence, .step = f->step},
+                        q->answer, q->error);
+    }
+    return false;
+}
+
 static bool origin_ask(const struct inquiry *q, const char *field)
 {
     struct why_start start;
@@ -235,6 +257,7 @@ static bool question_ask(const struct inquiry *q, const struct stall_question *q
     struct why_answer *a = q->answer;
     switch (question->asking) {
     case ASK_FIELD: return omission_ask(q, question->word, false);
+    case ASK_STAND: return omission_ask(q, question->word, false) || pre_vote_ask(q);
     case ASK_ORIGIN: return origin_ask(q, question->word);
     case ASK_ANSWER: return omission_ask(q, raft_type_name(q->request + 1), true) || step_ask(q);
     case ASK_REFUSAL:
@@ -273,6 +296,8 @@ static bool reason_ask(struct inquiry *q, const struct reason *r, const struct s
         q->subject.event = ignored->at.sequence + HANDLING_EVENTS;
     if (r->kind == REASON_REFUSED && r->at.process == q->subject.process) /* Later refusals may be lawful. */
         q->subject.event = r->at.sequence;
+    if (r->kind == REASON_PRE_VOTES_UNUSED && r->at.process == q->subject.process) /* The last grant met the branch. */
+        q->from = r->at.sequence - 1;
     /* An entry is counted when it is acknowledged, and perhaps never again. */
     if (r->kind == REASON_NOT_ANNOUNCED && q->from + EARLY_EVENTS < q->subject.event)
         q->subject.event = q->from + EARLY_EVENTS;

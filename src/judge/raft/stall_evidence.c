@@ -145,6 +145,22 @@ static void see_vote(const struct sight *s, struct stall_link *link)
     }
 }
 
+static struct stall_pre_votes *pre_votes_of(const struct sight *s, struct stall_link *link)
+{
+    if (link->pre_votes.term != s->node->term)
+        link->pre_votes = (struct stall_pre_votes){.term = s->node->term};
+    return &link->pre_votes;
+}
+
+static void see_pre_vote(const struct sight *s, struct stall_link *link)
+{
+    struct stall_pre_votes *p = pre_votes_of(s, link);
+    if (p->granted == p->asked) /* It answers a request from before the period, or it is a duplicate. */
+        return;
+    p->granted++;
+    p->last = raft_fact_at(s->fact);
+}
+
 static void see_candidacy(const struct sight *s)
 {
     struct stall_node *state = s->state;
@@ -188,6 +204,8 @@ static void see_sent(const struct sight *s)
     if (!link)
         return;
     traffic_add(s, link->sent);
+    if (m->type == RAFT_REQUEST_VOTE && m->pre_vote)
+        pre_votes_of(s, link)->asked++;
     if (m->type == RAFT_REQUEST_VOTE_RESULT && !m->success)
         see_refusal(s, link);
     if (m->type == RAFT_APPEND_ENTRIES_RESULT && !m->success) {
@@ -211,9 +229,8 @@ static void see_received(const struct sight *s)
     if (!link)
         return;
     traffic_add(s, link->received);
-    link->bytes_received += m->length;
-    if (m->type == RAFT_REQUEST_VOTE_RESULT && m->success && !m->pre_vote)
-        see_vote(s, link);
+    if (m->type == RAFT_REQUEST_VOTE_RESULT && m->success)
+        (m->pre_vote ? see_pre_vote : see_vote)(s, link);
 }
 
 /* ---- the state of a node, which may date from before the period ---- */

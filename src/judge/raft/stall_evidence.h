@@ -57,13 +57,20 @@ static inline uint64_t stall_tally_gap(const struct stall_tally *t)
     return t->count > 1 && t->last.time > t->first.time ? (t->last.time - t->first.time) / (t->count - 1) : 0;
 }
 
+/* The pre-votes that a node asked of a peer, and got, since the node's term last changed. */
+struct stall_pre_votes {
+    uint64_t term; /* of the node */
+    uint64_t asked, granted;
+    struct flow_at last; /* the latest grant */
+};
+
 /* The messages between a node and the peer with an id, as the node saw them. */
 struct stall_link {
     int node;
     char id[RAFT_NODE_NAME];
     struct stall_tally sent[TRAFFIC_KINDS], received[TRAFFIC_KINDS];
     struct stall_tally refused[REFUSAL_KINDS];
-    uint64_t bytes_received;
+    struct stall_pre_votes pre_votes;
     uint64_t match;        /* the highest index that the peer acknowledged in the leader's term */
     uint64_t granted_term; /* of the peer's latest vote */
 };

@@ -1,5 +1,6 @@
 /* Why no node was elected. A candidate needs answers from a majority of the voters, and then their votes. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "stall/stall_inquiry.h"
 
@@ -309,6 +310,57 @@ static struct stall_outcome explain_votes(const struct stall_inquiry *q, const s
     return outcome_with_unreached(q, r, total[most] ? RAFT_L02 : RAFT_T00);
 }
 
+/* In how many rounds of its last term the node got a majority of pre-votes, at least. The voters that granted the most
+ * make a majority with the node, and a round can have failed only if one of them missed it. */
+static struct stall_pre_votes pre_votes_won(const struct stall_inquiry *q, const struct reach *r)
+{
+    struct stall_pre_votes won = {.term = stall_evidence_node(q->evidence, r->node)->term};
+    const struct stall_pre_votes *of[ROSTER_MOST];
+    size_t voters = 0;
+    for (size_t i = 0; i < r->roster.voters; i++) {
+        const struct stall_pre_votes *p = &stall_evidence_link(q->evidence, r->node, r->roster.voter[i].id)->pre_votes;
+        if (p->term != won.term || stall_member_is(&r->roster.voter[i], r->node))
+            continue;
+        size_t place = voters++;
+        for (; place && of[place - 1]->granted < p->granted; place--)
+            of[place] = of[place - 1];
+        of[place] = p;
+        won.asked = MAX(won.asked, p->asked);
+    }
+
+    const size_t needed = r->roster.majority - 1;
+    if (!r->is_voter || !needed || voters < needed)
+        return won;
+    won.granted = won.asked;
+    won.last = of[0]->last;
+    for (size_t i = 0; i < needed; i++) {
+        assert(of[i]->granted <= won.asked);
+        won.granted -= MIN(won.granted, won.asked - of[i]->granted);
+    }
+    return won;
+}
+
+/* A node that could have won makes the other reasons irrelevant. They are hidden, and keep their class and shape,
+ * because fingerprints hold those. */
+static void add_unused_pre_votes(const struct stall_inquiry *q)
+{
+    struct reasons *cause = &q->stall->cause;
+    for (size_t i = 0; i < q->model->nodes; i++) {
+        struct reach r;
+        if (!is_running(q, i))
+            continue;
+        reach_find(q, (int)i, &r);
+        const struct stall_pre_votes won = pre_votes_won(q, &r);
+        if (won.granted < STALL_REPEATS)
+            continue;
+        for (struct reason *other = cause->item; other < cause->item + cause->count; other++)
+            other->is_hidden = true;
+        stall_add(q, REASON_PRE_VOTES_UNUSED, .at = won.last, .node = stall_name(q, r.node), .count = won.granted,
+                  .term = won.term);
+        return;
+    }
+}
+
 /* ---- votes without messages: only marks or files show them ---- */
 
 static bool has_newer_log(const struct stall_node *a, const struct stall_node *b)
@@ -465,8 +517,13 @@ struct stall_outcome stall_explain_no_leader(const struct stall_inquiry *q)
     reach_best(q, false, &idle);
     stall_add_period(q);
 
-    if (has_majority(&candidate))
-        return shows_messages(q) ? explain_votes(q, &candidate) : explain_unseen_votes(q, &candidate);
+    if (has_majority(&candidate) && !shows_messages(q))
+        return explain_unseen_votes(q, &candidate);
+    if (has_majority(&candidate)) {
+        const struct stall_outcome outcome = explain_votes(q, &candidate);
+        add_unused_pre_votes(q);
+        return outcome;
+    }
     if (has_majority(&idle) && !loses_connections(q, &candidate))
         return explain_no_candidate(q, &idle, &candidate);
     if (candidate.node >= 0 && (idle.node < 0 || has_majority(&idle) || candidate.reached >= idle.reached))

@@ -1136,6 +1136,85 @@ static void an_effect_is_not_reported_as_the_cause(void **state)
     assert_false(f.is_stall);
 }
 
+/* ---- pre-votes ---- */
+
+static void ask_pre_vote(struct stage *s, unsigned from, unsigned to, uint64_t term, uint64_t last, bool is_granted)
+{
+    struct raft_message m = facts_message(RAFT_REQUEST_VOTE, from, to, term + 1);
+    m.prev_index = last;
+    m.prev_term = 1;
+    m.pre_vote = true;
+    deliver(s, &m);
+    m = facts_message(RAFT_REQUEST_VOTE_RESULT, to, from, term + is_granted);
+    m.success = is_granted;
+    m.pre_vote = true;
+    deliver(s, &m);
+}
+
+/* s1 lacks an entry, so s2 is right to refuse it. */
+static void stale_node_asks(struct stage *s, uint64_t grants)
+{
+    healthy_start(s);
+    write_entry(s, 04);
+    stop(s, 0);
+    for (uint64_t round = 0; (s->now += 1000) < END; round++) {
+        ask_pre_vote(s, 1, 2, 1, 1, false);
+        ask_pre_vote(s, 2, 1, 1, 2, round < grants);
+    }
+}
+
+static void pre_votes_are_unused(struct stage *s)
+{
+    stale_node_asks(s, UINT64_MAX);
+}
+
+static void one_pre_vote_is_unused(struct stage *s)
+{
+    stale_node_asks(s, 1);
+}
+
+/* Two of five voters grant, but never in the same round. */
+static void pre_votes_alternate(struct stage *s)
+{
+    healthy_start(s);
+    for (unsigned i = 0; i < NODES; i++)
+        configure(s, i, 1, "0 1 2 8 9");
+    facts_tell(&s->facts, 0, &(struct raft_fact){.kind = RAFT_FACT_ROLE, .term = 1});
+    for (uint64_t round = 0; (s->now += 1000) < END; round++) {
+        ask_pre_vote(s, 2, 0, 1, 1, round % 2 == 0);
+        ask_pre_vote(s, 2, 1, 1, 1, round % 2 != 0);
+    }
+}
+
+static void elections_follow_pre_votes(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 0);
+    for (uint64_t term = 1; (s->now += 1000) < END; term++) {
+        ask_pre_vote(s, 2, 1, term, 1, true);
+        ask_vote(s, 2, 1, term + 1, 1);
+        answer(s, RAFT_REQUEST_VOTE_RESULT, 1, 2, term + 1, false, 0);
+    }
+}
+
+static void unused_pre_votes_replace_a_right_refusal(void **state)
+{
+    void (*const others[])(struct stage *) = {one_pre_vote_is_unused, pre_votes_alternate, elections_follow_pre_votes};
+    struct finding f;
+    (void)state;
+    find(&f, pre_votes_are_unused, STALL_NO_LEADER);
+    assert_non_null(strstr(f.text, "\ns2 got a majority of pre-votes at least 18 times in term 1"));
+    assert_null(strstr(f.text, "refused"));
+    assert_int_equal(f.class, RAFT_L02); /* Known fingerprints hold the class and the shape of the refusal. */
+    assert_string_equal(f.shape, "log");
+
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        find(&f, others[i], STALL_NO_LEADER);
+        assert_true(f.is_stall);
+        assert_null(strstr(f.text, "majority of pre-votes"));
+    }
+}
+
 /* ---- a leader that waits for its disk ---- */
 
 static struct incident *write_blocks(struct stage *s, unsigned node, const char *path, uint64_t syncs)
@@ -1543,6 +1622,7 @@ int main(void)
         cmocka_unit_test(a_log_is_blamed_only_if_the_votes_were_asked_for),
         cmocka_unit_test(a_snapshot_is_not_too_slow_if_entries_followed_it),
         cmocka_unit_test(an_effect_is_not_reported_as_the_cause),
+        cmocka_unit_test(unused_pre_votes_replace_a_right_refusal),
         cmocka_unit_test(a_leader_that_waits_for_its_disk_is_found),
         cmocka_unit_test(a_member_with_another_cluster_id_is_found),
         cmocka_unit_test(servers_that_each_bootstrapped_are_found),
