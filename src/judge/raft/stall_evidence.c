@@ -145,6 +145,22 @@ static void see_vote(const struct sight *s, struct stall_link *link)
     }
 }
 
+static struct stall_pre_votes *pre_votes_of(const struct sight *s, struct stall_link *link)
+{
+    if (link->pre_votes.term != s->node->term)
+        link->pre_votes = (struct stall_pre_votes){.term = s->node->term};
+    return &link->pre_votes;
+}
+
+static void see_pre_vote(const struct sight *s, struct stall_link *link)
+{
+    struct stall_pre_votes *p = pre_votes_of(s, link);
+    if (p->granted == p->asked) /* It answers a request from before the period, or it is a duplicate. */
+        return;
+    p->granted++;
+    p->last = raft_fact_at(s->fact);
+}
+
 static void see_candidacy(const struct sight *s)
 {
     struct stall_node *state = s->state;
@@ -157,8 +173,7 @@ static void see_candidacy(const struct sight *s)
 
     const struct stall_tally *heard = &state->heard;
     const uint64_t since = heard->count ? heard->last.time : s->evidence->from;
-    state->challenge =
-        (struct stall_challenge){raft_fact_at(s->fact), s->evidence->leader_act, now > since ? now - since : 0};
+    state->challenge = (struct stall_challenge){raft_fact_at(s->fact), now > since ? now - since : 0};
     if (heard->longest_gap_end + WAKE_UP > now && heard->longest_gap > state->challenge.silence + 2 * WAKE_UP)
         state->challenge.silence += heard->longest_gap;
 }
@@ -189,6 +204,8 @@ static void see_sent(const struct sight *s)
     if (!link)
         return;
     traffic_add(s, link->sent);
+    if (m->type == RAFT_REQUEST_VOTE && m->pre_vote)
+        pre_votes_of(s, link)->asked++;
     if (m->type == RAFT_REQUEST_VOTE_RESULT && !m->success)
         see_refusal(s, link);
     if (m->type == RAFT_APPEND_ENTRIES_RESULT && !m->success) {
@@ -212,9 +229,8 @@ static void see_received(const struct sight *s)
     if (!link)
         return;
     traffic_add(s, link->received);
-    link->bytes_received += m->length;
-    if (m->type == RAFT_REQUEST_VOTE_RESULT && m->success && !m->pre_vote)
-        see_vote(s, link);
+    if (m->type == RAFT_REQUEST_VOTE_RESULT && m->success)
+        (m->pre_vote ? see_pre_vote : see_vote)(s, link);
 }
 
 /* ---- the state of a node, which may date from before the period ---- */
@@ -260,10 +276,6 @@ static void see_state(const struct sight *s)
     memcpy(state->id, s->node->id, sizeof state->id);
     see_members(s);
     see_sync(s);
-    if (s->fact->kind == RAFT_FACT_COMMIT && s->fact->loaded) {
-        state->loaded_commit = s->fact->index;
-        state->loaded_at = raft_fact_at(s->fact);
-    }
     if (s->fact->kind == RAFT_FACT_APPEND && !s->fact->again)
         state->written = (struct stall_entry){s->fact->entry.index, s->fact->entry.term};
     else if (s->fact->kind == RAFT_FACT_TRUNCATE && s->fact->index < state->written.index)
@@ -308,11 +320,6 @@ static void evidence_see(void *context, const struct raft_observation *seen)
     const bool is_message = fact->kind == RAFT_FACT_SENT || fact->kind == RAFT_FACT_RECEIVED;
     const struct raft_message *m = is_message ? fact->message : NULL;
     const struct sight s = {e, fact, m, &seen->model->node[seen->node], seen->node, &e->node[seen->node]};
-    if (seen->node == e->reign.leader) {
-        e->leader_act = (struct stall_act){raft_fact_at(fact), m && m->type == RAFT_CLIENT_REQUEST, ""};
-        if (e->leader_act.is_client_request)
-            text_copy(m->name, e->leader_act.name, sizeof e->leader_act.name);
-    }
     if (m && m->type > RAFT_OTHER) /* of a client */
         return;
     see_state(&s);
