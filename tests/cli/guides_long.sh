@@ -27,7 +27,7 @@ follow docs/agents.md "drd catch=>$alone" '--for 2min=>--jobs 1 --runs 1000' "dr
 grep -q '^CURED' out || wrong "the agent's fix is not verified"
 cd "$scratch"
 
-follow docs/hangs.md
+follow 'docs/stalls.md#Waits and deadlocks'
 
 follow 'docs/drd-replay.md#'
 sed -n 's/^    (gdb) //p' "$root/docs/drd-replay.md" >typed.gdb

@@ -16,7 +16,7 @@ examples
 
 # Two more guides use this build.
 follow docs/node-does-not-start.md
-follow docs/no-leader.md
+follow 'docs/stalls.md#A cluster has no leader'
 sed 's/kv 4/kv 3/' docs/examples/service/failover.sh >fixed.sh
 expect 0 env -C docs/examples/service "$drd" simulate -- sh "$scratch/fixed.sh"
 

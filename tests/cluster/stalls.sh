@@ -68,14 +68,10 @@ evidence replaced 'leadership lost' seen
 evidence replaced 'the export timed out' possible
 evidence isolated 'the selection has 2 rows' possible
 says '^  n1  *leader  *2  *n1  *4 (term 2)  *3  *n1 n2 n3$'
-says '^  n1  last sent n[23] AppendEntries 3 after 2 (term 2), 12.[0-9] s ago; last got ack'
-expect 0 "$drd" explain --json --no-source --no-passing linked.drd
-step=$(jq -r '[.diagnostic.facts[] | select(.kind == "step")][-1].name' out)
-is '.diagnostic.commands[-1].command' "drd show linked.drd@$step"
-expect 0 "$drd" show "linked.drd@$step"
-says 'gets AppendEntries 3 .* from n1'
+says '^  n1  sent n2, n3 AppendEntries 3 after 2 (term 2), last 12.[0-9] s ago'
+says '^      n2 accepted it (ack of 3); n3 accepted it (ack of 3)$'
 expect 0 "$drd" report -o page.html linked.drd
-grep -q ">$step</a></code> gets AppendEntries 3" page.html || wrong "the report lacks the step"
+grep -q '<code>n1</code> sent n2, n3 AppendEntries 3' page.html || wrong "the report lacks the last request"
 evidence leaderless 'the selection has 2 rows' possible
 says '^POSSIBLE'
 

@@ -11,7 +11,6 @@
 #include "steps/step_words.h"
 #include "util/text.h"
 #include "util/units.h"
-#include "verdict/incident_words.h"
 #include "verdict/last_steps.h"
 #include "verdict/names.h"
 
@@ -95,13 +94,13 @@ static void heading_make(struct diagnostic *d, const struct explanation *x, cons
     const struct verdict *v = x->verdict;
     const uint64_t begin = store_processes_begin(v->process, v->processes);
     const uint64_t from = span->kind ? span->from : x->repeats->from;
-    char time[TEXT_MAX], words[DIAGNOSTIC_CELL];
+    char time[REASON_WORD], words[DIAGNOSTIC_CELL];
     if (!from) {
         text_copy("At the failure", d->since, sizeof d->since);
         return;
     }
 
-    incident_seconds(from > begin ? from - begin : 0, time, sizeof time);
+    reason_duration_text(from > begin ? from - begin : 0, time);
     const int node = span->kind ? onset_node(v, span) : -1;
     if (node < 0) {
         snprintf(d->since, sizeof d->since, "Since %s%s", time, span->kind ? "" : ", when the last new bytes were sent");

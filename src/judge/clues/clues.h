@@ -1,5 +1,5 @@
 /* What may explain a failed or stuck cluster beside Raft's messages. Clues need no protocol, and they change neither
- * the kind of a failure nor its fingerprint. See docs/no-leader.md. */
+ * the kind of a failure nor its fingerprint. See docs/stalls.md. */
 #ifndef DRD_CLUES_CLUES_H
 #define DRD_CLUES_CLUES_H
 

@@ -393,6 +393,14 @@ static bool is_unexplained(const struct search *s)
     return has_nodes && c->kind == CONCLUSION_CHECK && !cause_rule(c->model, true);
 }
 
+/* A signal from outside ended the command, such as that of a simulation's limit. Fingerprints take it for no timeout. */
+static bool was_stopped(const struct conclusion *c)
+{
+    const struct failure_ending *command = &c->failure.command;
+    const bool is_stop = command->status == SIGKILL || command->status == SIGTERM || command->status == SIGINT;
+    return c->kind == CONCLUSION_CHECK && command->end == FAILURE_END_SIGNAL && is_stop;
+}
+
 /* A process that failed sooner can have no long wait. */
 static bool has_run_long(const struct search *s)
 {
@@ -452,6 +460,10 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     s.wants_nodes = wanted & (CONCLUSION_SOURCE | CONCLUSION_WAITS) && is_unexplained(&s);
     const struct stall_span span = stall_span_find(&c->verdict);
     const bool is_shown = wanted & (CONCLUSION_SOURCE | CONCLUSION_WAITS);
+    const bool may_name_failure = s.wants_reporter;
+    const bool is_cut_off = s.has_hung || s.is_asleep || (s.item && failure_is_go_timeout(s.item));
+    if (!is_hang && (wanted & CONCLUSION_SOURCE) && was_stopped(c))
+        s.has_hung = s.is_timeout = s.wants_reporter = true;
     const bool has_other_cause = span.stall && !stall_may_be_deadlock(span.stall);
     s.shows_stall = is_shown && span.kind >= SPAN_BEHIND && !has_other_cause;
     s.wants_reporter |= s.shows_stall || (wanted & CONCLUSION_SOURCE && has_run_long(&s));
@@ -471,7 +483,8 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
         c->item = s.item;
     struct hangs *all = s.all = c->verdict.hangs = xcalloc(1, sizeof *all);
     all->item = xcalloc(run->processes + 1, sizeof *all->item);
-    all->is_cut_off = s.has_hung || s.is_asleep || (s.item && failure_is_go_timeout(s.item));
+    all->is_cut_off = is_cut_off;
+    all->is_stopped = is_cut_off || s.has_hung;
     all->time = s.time = moment_of(&s);
     all->from = span.kind ? span.from : 0;
     const bool has_waited = s.is_timeout || c->moment.wait == MOMENT_WAIT_YES || (is_shown && was_quiet(&s));
@@ -488,7 +501,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
         if (!all->deadlock || is_more_telling(&h->deadlock, &all->deadlock->deadlock))
             all->deadlock = h;
     }
-    all->is_incomplete &= s.wants_reporter; /* The waits of the other processes change no fingerprint. */
+    all->is_incomplete &= may_name_failure; /* The waits of the other processes change no fingerprint. */
     forsaken_find(all);
     hangs_order(all);
 

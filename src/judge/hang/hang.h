@@ -1,4 +1,4 @@
-/* Who waited for whom when a command hung or a cluster was stuck, and which waits are a deadlock: docs/hangs.md. */
+/* Who waited for whom when a command hung or a cluster was stuck, and which waits are a deadlock: docs/stalls.md. */
 #ifndef DRD_HANG_HANG_H
 #define DRD_HANG_HANG_H
 
@@ -75,6 +75,7 @@ struct hangs {
     const struct waiter *forsaken; /* the goroutine that has waited longest for a wake-up that cannot come */
     bool names_failure;            /* That deadlock decides the kind and the fingerprint of the run. */
     bool is_cut_off;               /* The test did not end: a time limit ended it, or nothing could run. */
+    bool is_stopped;               /* The same, or a signal from outside ended it. */
     bool is_incomplete;            /* Another replay may find more, and with it another fingerprint. */
     struct hang_waiter leaked;     /* the first goroutine with a stack that a leak check found */
     bool is_stall;                 /* Progress had ended, or the test had waited in vain. */

@@ -1,4 +1,4 @@
-/* Goroutines that were still there when a test, or TestMain, checked for leaks: docs/hangs.md. */
+/* Goroutines that were still there when a test, or TestMain, checked for leaks: docs/stalls.md. */
 #ifndef DRD_HANG_LEAK_H
 #define DRD_HANG_LEAK_H
 

@@ -73,7 +73,7 @@ static bool is_usual(const struct hangs *all, const struct waiter *w)
 static bool has_lasted(const struct hangs *all, const struct hang *h, const struct waiter *w)
 {
     if (!w->since) /* A dump of a JVM and a task of tokio have no times. */
-        return all->is_cut_off ? w->kind != WAIT_RUNS && !w->is_timed : waiter_heads_lock_queue(h, w);
+        return all->is_stopped ? w->kind != WAIT_RUNS && !w->is_timed : waiter_heads_lock_queue(h, w);
     const uint64_t stall = all->from && h->waits.time > all->from ? h->waits.time - all->from : 0;
     return duration_of(h, w) >= (stall ? MIN(stall / 2, STALL_SHORTEST) : STALL_SHORTEST) &&
            waiter_has_waited_long(w, h->waits.time);
@@ -95,7 +95,7 @@ static enum stalled_rank rank_of(const struct hangs *all, const struct hang *h, 
     const bool lasts = has_lasted(all, h, w);
     if (lasts && waits_for_partner(w))
         return STALLED_BLOCKED;
-    const bool is_stopped = h->is_awaited && all->is_cut_off;
+    const bool is_stopped = h->is_awaited && all->is_stopped;
     const bool has_hung = (h->is_awaited || h->is_stuck) && lasts;
     if ((is_stopped || has_hung) && is_principal(h, w))
         return STALLED_PRINCIPAL;
@@ -104,7 +104,7 @@ static enum stalled_rank rank_of(const struct hangs *all, const struct hang *h, 
 
     const bool is_own = !replay_frame_is_library(&w->frame[waiter_own_frame(w)]);
     if (w->kind == WAIT_RUNS)
-        return is_own && all->is_cut_off && h->is_awaited ? STALLED_IDLE : STALLED_NOT;
+        return is_own && all->is_stopped && h->is_awaited ? STALLED_IDLE : STALLED_NOT;
     if (!lasts || !began_with_stall(all, h, w))
         return STALLED_NOT;
     if (w->kind == WAIT_JOIN || w->kind == WAIT_GROUP)

@@ -1,5 +1,5 @@
 /* Whether recorded events link trouble in the cluster to the test's failure. Without a link, the trouble is only a
- * possible cause. See docs/no-leader.md. */
+ * possible cause. See docs/stalls.md. */
 #ifndef DRD_STALL_LINK_H
 #define DRD_STALL_LINK_H
 

@@ -1,5 +1,5 @@
 /* Why a cluster was stuck, lost its leader, or left a member behind. A stall is no violation of Raft: it changes
- * neither the verdict nor an exit code. See docs/no-leader.md. */
+ * neither the verdict nor an exit code. See docs/stalls.md. */
 #ifndef DRD_STALL_STALL_H
 #define DRD_STALL_STALL_H
 

@@ -342,6 +342,7 @@ static void add_member(const struct stall_inquiry *q, const struct stall_member 
     const struct stall_node *state = stall_evidence_node(q->evidence, m->node);
     const char *leader = stall_name(q, p->reign.leader);
     const uint64_t duration = p->to - p->from;
+    const uint64_t held = p->reign.spoke ? p->held : MAX(p->held, state->last.index); /* Only messages show an ack. */
     if (!p->index && !p->reign.spoke) { /* no commit is visible */
         stall_add_headline(q, REASON_BEHIND_UNSEEN, .node = m->name, .duration = duration, .peer = leader,
                            .index = p->reign.wanted, .term = p->reign.term);
@@ -353,10 +354,10 @@ static void add_member(const struct stall_inquiry *q, const struct stall_member 
     else if (p->is_timeless)
         stall_add_headline(q, REASON_REPEATING, .at = p->loop.at, .node = m->name, .peer = leader,
                            .count = p->loop.rounds);
-    else if (p->member < 0 || !p->held || m->identity == IDENTITY_FOREIGN)
+    else if (p->member < 0 || !held || m->identity == IDENTITY_FOREIGN)
         stall_add_headline(q, REASON_NOT_JOINED, .node = m->name, .duration = duration);
-    else if (p->held < p->index && state->last.index != p->index)
-        stall_add_headline(q, REASON_BEHIND, .node = m->name, .duration = duration, .index = p->held);
+    else if (held < p->index && state->last.index != p->index)
+        stall_add_headline(q, REASON_BEHIND, .node = m->name, .duration = duration, .index = held);
     else
         stall_add_headline(q, REASON_NOT_FOLLOWING, .node = m->name, .duration = duration);
     stall_add_headline(q, REASON_LEADER_COMMITTED, .node = leader, .term = p->reign.term, .index = p->index);

@@ -1,4 +1,4 @@
-/* When the test failed. Nothing after that moment is a cause of the failure. See docs/no-leader.md. */
+/* When the test failed. Nothing after that moment is a cause of the failure. See docs/stalls.md. */
 #ifndef DRD_VERDICT_MOMENT_H
 #define DRD_VERDICT_MOMENT_H
 
