@@ -82,6 +82,13 @@ void clue_sections(struct doc *d, const struct explanation *x, bool follows_stal
     }
 }
 
+/* Scripts may read a key that earlier releases filled. */
+static void retired_json(const char *key, struct json_writer *j)
+{
+    jw_put_array(j, key);
+    jw_end(j);
+}
+
 void clues_json(const struct clues *all, struct json_writer *j)
 {
     if (!all)
@@ -90,11 +97,10 @@ void clues_json(const struct clues *all, struct json_writer *j)
     for (size_t i = 0; i < CLUE_SECTIONS; i++) {
         jw_key(j, clue_names[i].key);
         reasons_json(&all->section[i], clue_names[i].evidence, j);
+        if (i == CLUE_POSSIBLE)
+            retired_json("entries", j);
     }
-    jw_put_array(j, "entries"); /* Scripts may read these keys of earlier releases. */
-    jw_end(j);
-    jw_put_array(j, "settings");
-    jw_end(j);
+    retired_json("settings", j);
     jw_end(j);
     if (all->templates_left_out || all->incidents_left_out)
         jw_put_uint(j, "clues_left_out", all->templates_left_out + all->incidents_left_out);
