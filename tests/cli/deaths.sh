@@ -136,6 +136,20 @@ title 'timed out'
 scene fault 0 "unwaited n1 live; '$drd' fault kill n1; finish 0" record
 is ''
 
+# A SIGKILL to the sender's own group never returns. It excuses no death outside that group.
+for how in record simulate; do
+    scene "timeout-$how" 0 'DRD_NODE=n1 timeout -s KILL 0.2 ./node live; exit 0' $how
+    is ''
+    scene "group-$how" 1 'DRD_NODE=n1 setsid sh -c "./node live & sleep 0.2; kill -9 0"; echo "FAIL: no leader"; exit 1' $how
+    is check
+    title 'no leader'
+    lacks 'neither DRD'
+    scene "outside-$how" 0 'DRD_NODE=n1 ./node kill & : >go; wait; timeout -s KILL 0.1 sleep 5; exit 0' $how
+    is crash
+done
+echo 4:8571e7-SIGKILL >group.txt # Earlier releases took such a run for a crash of the node.
+expect 0 "$drd" triage --known group.txt group-record.drd
+
 scene cleanup 0 'unwaited n1 stop; kill "$(cat n1.pid)"; await is_dead n1; finish 0' record
 is ''
 title '^warning: n1 ended with SIGABRT in the cleanup'

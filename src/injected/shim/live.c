@@ -560,6 +560,12 @@ static bool is_file_call(const struct call *call)
     return is_plain && file_wait_covers(call);
 }
 
+/* The caller may be in that group, and then the call never returns. */
+static bool kills_group(const struct call *call)
+{
+    return call->nr == SYS_kill && (int)call->arg[0] <= 0 && (int)call->arg[1] == SIGKILL;
+}
+
 HOT long live_call(struct call *call)
 {
     live_prepare(call);
@@ -583,7 +589,8 @@ HOT long live_call(struct call *call)
     if (timed && common_any) /* meanwhile others can run */
         common_leave();
     const uint64_t events = stream.events;
-    uint8_t *draft = call->is_file_call || (timed && !call->entered) ? record_draft(call, SIZE_MAX) : NULL;
+    const bool may_not_return = call->is_file_call || (timed && !call->entered) || kills_group(call);
+    uint8_t *draft = may_not_return ? record_draft(call, SIZE_MAX) : NULL;
     long result = refused ? refused : waits ? live_wait(call) : live_brief(call);
     if (timed && common_any)
         common_enter();

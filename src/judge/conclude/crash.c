@@ -266,7 +266,8 @@ bool crash_name(const struct conclusion *c, const struct conclusion_run *run, co
 
 /* ---- failpoints ---- */
 
-/* The failpoint that version 0.2.0 took for the run's crash; NULL if it found another crash first, or none. */
+/* The failpoint, or the member of a killed group, that an earlier release took for the run's crash; NULL if it found
+ * another crash first, or none. */
 static const struct store_process *former_crash_find(const struct conclusion *c, const struct conclusion_run *run)
 {
     struct failure_endings former = c->failure.endings;
@@ -299,18 +300,22 @@ static bool yields_to_crash(const struct conclusion *c)
 }
 
 /* Lists of known failures may have the failpoint's fingerprint for this run. It fits any failure of the test, so it is
- * a weak alias. */
+ * a weak alias. Any member of a killed group may have seemed to die first. */
 static void failpoint_name_keep(struct conclusion *c, const struct conclusion_run *run)
 {
-    const struct store_process *p = c->failure.endings.conduct && yields_to_crash(c) ? former_crash_find(c, run) : NULL;
-    if (!p)
-        return;
+    const struct failure_conduct *conduct = c->failure.endings.conduct;
+    const struct store_process *first = conduct && yields_to_crash(c) ? former_crash_find(c, run) : NULL;
+    for (size_t i = 0; first && i < run->processes; i++) {
+        const bool has_died_with_group = conduct[i].death.is_unsent && conduct[i].death.is_in_killed_group;
+        if (&run->process[i] != first && !has_died_with_group)
+            continue;
 
-    struct conclusion *alone = alone_make(c, run, p);
-    fingerprint_conclude(alone, run, fingerprint_crash);
-    fingerprint_alias_add(c, &alone->verdict.fingerprint);
-    fingerprint_aliases_join(&c->verdict.fingerprint, c->weak_aliases, &alone->verdict.fingerprint, "");
-    free(alone);
+        struct conclusion *alone = alone_make(c, run, &run->process[i]);
+        fingerprint_conclude(alone, run, fingerprint_crash);
+        fingerprint_alias_add(c, &alone->verdict.fingerprint);
+        fingerprint_aliases_join(&c->verdict.fingerprint, c->weak_aliases, &alone->verdict.fingerprint, "");
+        free(alone);
+    }
 }
 
 /* ---- deaths that version 0.2.0 missed ---- */

@@ -40,7 +40,8 @@ static bool counts(const struct failure_endings *n, const struct store_process *
 static bool asked(const struct failure_endings *n, size_t which)
 {
     const int status = n->status[which];
-    const uint64_t sent = n->sent[which];
+    const bool is_in_killed_group = n->conduct && n->conduct[which].death.is_in_killed_group;
+    const uint64_t sent = n->sent[which] | (is_in_killed_group ? bit(SIGKILL) : 0);
     if (WIFSIGNALED(status))
         return (sent & bit(WTERMSIG(status))) != 0;
     if (n->excuses_any_signal)

@@ -70,6 +70,24 @@ void deaths_see_signal(const struct endings *n, size_t sender, size_t target, ui
         d->asked = event->time;
 }
 
+static bool descends_from(const struct endings *n, const struct store_process *p, const struct store_process *ancestor)
+{
+    while (p && p != ancestor)
+        p = store_process_find(n->process, (size_t)(p - n->process), p->parent);
+    return p != NULL;
+}
+
+/* The run shows a group only if the sender has made it. A server that kills its own group has crashed. */
+void deaths_see_group_kill(const struct endings *n, size_t sender)
+{
+    const struct death *own = &n->conduct[sender].death;
+    for (size_t i = 0; i < n->count && !own->listens; i++) {
+        const struct store_process *p = &n->process[i];
+        const bool may_be_member = !own->leads_group || descends_from(n, p, &n->process[sender]);
+        n->conduct[i].death.is_in_killed_group |= may_be_member && p->host == n->process[sender].host;
+    }
+}
+
 /* ---- signals ---- */
 
 /* The simulator kills the command itself after a broken promise. */
@@ -211,8 +229,9 @@ void deaths_classify(const struct endings *n, struct store *s, struct failure *f
         const int status = n->status[i];
         const bool is_ambiguous = status != -1 && WIFSIGNALED(status) && !trace_is_crash(status);
         d->is_unsent = is_ambiguous && WTERMSIG(status) < NSIG && is_unsent(n, i, &f->command, is_simulated);
-        d->is_unplanned = d->is_unsent && !is_failpoint(n, i);
-        if (n->process[i].is_unwaited && !d->reaper && status > 0)
+        const bool has_died_with_group = d->is_in_killed_group && status == SIGKILL;
+        d->is_unplanned = d->is_unsent && !has_died_with_group && !is_failpoint(n, i);
+        if (n->process[i].is_unwaited && !d->reaper && status > 0 && !(has_died_with_group && d->is_unsent))
             unwaited_classify(n, i, &f->command);
     }
     crash_tell(n, f);

@@ -21,9 +21,11 @@ struct death {
     uint64_t asked;   /* ns: when another process first sent it a signal such as SIGTERM; 0: never */
     bool was_awaited; /* Its reaper was blocked in that wait. */
     bool listens, has_accepted;
-    bool is_unsent;    /* It died of a signal that neither the test nor DRD sent. */
-    bool is_unplanned; /* That death counts as a crash. */
-    bool is_uncaught;  /* It exited after a panic or an uncaught exception. */
+    bool leads_group;        /* It has made a process group of its own. */
+    bool is_in_killed_group; /* A member sent SIGKILL to the whole group, as timeout(1) does, and died in that call. */
+    bool is_unsent;          /* It died of a signal that neither DRD nor a finished call of the test sent. */
+    bool is_unplanned;       /* That death counts as a crash. */
+    bool is_uncaught;        /* It exited after a panic or an uncaught exception. */
     bool
         has_given_up; /* That counts as a crash: the test failed, and had neither expected it nor restarted the node. */
     bool is_late;     /* It died after the test had failed, or in the cleanup. */
@@ -35,6 +37,8 @@ void deaths_see_wait(const struct endings *n, size_t parent, size_t child, const
 /* The event sends the signal, and may have reached `target`. */
 void deaths_see_signal(const struct endings *n, size_t sender, size_t target, uint64_t signal_bit,
                        const struct trace_event *event);
+/* The sender died in a call that sent SIGKILL to its own process group. */
+void deaths_see_group_kill(const struct endings *n, size_t sender);
 /* Needs f->command, and fills in f->crash. */
 void deaths_classify(const struct endings *n, struct store *s, struct failure *f);
 /* Continues when the output has been read. What a node printed before a late death names no failure. */

@@ -8,6 +8,7 @@
 
 #include "failure/command.h"
 #include "store/passed.h"
+#include "trace/numbers.h"
 
 #define TIMED_OUT 124 /* of drd record --timeout, and of timeout(1) */
 
@@ -54,6 +55,11 @@ static uint64_t bit(int64_t signal)
  * it may have gone to any. Times are no help: a sender that never waits has old ones. */
 static void see_signal(struct endings *n, size_t sender, int64_t pid, int64_t signal, const struct trace_event *event)
 {
+    if (!event->complete && pid <= 0 && signal == SIGKILL) {
+        deaths_see_group_kill(n, sender);
+        return;
+    }
+
     const bool may_abort = trace_is_crash((int)signal); /* which is a process's own doing, and no kill */
     for (size_t i = 0; i < n->count; i++) {
         if (n->process[i].host != n->process[sender].host)
@@ -97,6 +103,12 @@ static void see_fault(struct endings *n, const struct trace_event *event)
     }
 }
 
+static bool makes_own_group(const struct trace_event *event)
+{
+    const bool is_setpgid = event->call == SYS_setpgid && !event->argument[0] && !event->argument[1];
+    return (is_setpgid || event->call == SYS_setsid) && event->complete && event->result >= 0;
+}
+
 void endings_see(struct endings *n, size_t which, const struct trace_event *event)
 {
     int64_t pid, signal;
@@ -106,6 +118,8 @@ void endings_see(struct endings *n, size_t which, const struct trace_event *even
         see_signal(n, which, pid, signal, event);
     else if (event->code == TRACE_CONNECTION)
         deaths_see_connection(&n->conduct[which].death, event);
+    else if (makes_own_group(event))
+        n->conduct[which].death.leads_group = true;
     else
         see_wait(n, which, event);
 }

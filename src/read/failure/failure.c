@@ -27,7 +27,7 @@ static bool is_of_endings(const void *context, int32_t call)
 {
     (void)context;
     return call == SYS_wait4 || call == SYS_waitid || call == SYS_kill || call == SYS_rt_sigqueueinfo ||
-           call == SYS_tgkill || call == SYS_pidfd_send_signal;
+           call == SYS_tgkill || call == SYS_pidfd_send_signal || call == SYS_setpgid || call == SYS_setsid;
 }
 
 /* That, descriptors, what go_source_see looks at, and output. Most of a server's calls are none of these. */
