@@ -37,6 +37,16 @@ says "^\(ORDER\)\? *A timer of 1 s ended too soon, in test_deadline ($(at deadli
 says "needs a slow or busy machine"
 lacks "^NEVER"
 
+# The test waits long enough, so the lost wake-up is not its fault.
+with_plan "sleep $(at server) 1 0.02" ./t request 1000000
+says "^error: the program fails if a thread pauses"
+says "--> $(at sleeper), in server"
+says "a wait before line [0-9]* hides the failure"
+lacks "poll or synchronize"
+
+with_plan "sleep $(at syncer) 1 0.1" ./t hasty 1000
+says "^help: .*poll or synchronize"
+
 case="a recording"
 expect 1 "$drd" record --until-failure --runs 300 -- ./t
 diagnose

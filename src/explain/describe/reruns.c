@@ -568,6 +568,9 @@ static void reruns_screen(struct diagnostic *d, const struct explanation *x, con
     const enum reruns_cause kind = reruns_cause(a);
     assert(kind != RERUNS_NONE);
     fill[kind](&s);
+    const struct hang_waiter paused = reruns_paused_waiter(a);
+    if (paused.waiter && reruns_show_vain_wait(a))
+        waiter_describe(d, x, paused.hang, paused.waiter, ", after its pause");
 
     /* The timing may only expose a thread that waits for ever. A longer timer is then no repair. */
     const bool is_blocked = v->hangs && (v->hangs->deadlock || v->hangs->forsaken);

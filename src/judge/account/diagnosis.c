@@ -224,6 +224,8 @@ static void wait_put(struct json_writer *j, const struct diagnosis *d)
         jw_put_uint(j, "ns", d->wait.ns);
         if (d->wait.is_during_delay)
             jw_put_bool(j, "during_delay", true);
+        if (d->wait.is_outlasted)
+            jw_put_bool(j, "outlasted", true);
         count_put(j, "with", d->wait.with);
         count_put(j, "without", d->wait.without);
         rates_put(j, d->wait.rates);
@@ -431,6 +433,7 @@ static void wait_read(const json_t *root, struct diagnosis *d)
     d->wait.without = count_get(wait, "without");
     d->wait.rates = rates_get(wait);
     d->wait.is_during_delay = jr_bool(wait, "during_delay");
+    d->wait.is_outlasted = jr_bool(wait, "outlasted");
     d->wait.is_exhaustive = jr_bool(wait, "exhaustive");
 
     d->never.is_awaited = json_object_get(root, "never") != NULL;

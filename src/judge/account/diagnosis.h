@@ -60,6 +60,7 @@ struct diagnosis_wait {
     bool is_exhaustive;           /* The test failed with a wait at each line that it ran from the first delay on. */
     struct diagnosis_stack stack; /* no frames: no wait helped */
     bool is_during_delay;         /* The test reached the line after delay[0] had begun. */
+    bool is_outlasted; /* It did so before the delays ended, and failed later than the wait would have ended. */
     uint64_t ns;
     struct diagnosis_count with, without;
     struct rates rates; /* The suspect is that the wait is missing. */

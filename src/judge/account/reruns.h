@@ -4,6 +4,7 @@
 
 #include "account/account.h"
 #include "account/diagnosis.h"
+#include "hang/hang.h"
 
 enum reruns_cause {
     RERUNS_NONE,
@@ -23,5 +24,8 @@ bool reruns_prove_pause(const struct diagnosis *d);
 bool reruns_prove_wait(const struct diagnosis *d);
 bool reruns_prove_timer(const struct diagnosis *d);
 bool reruns_show_order(const struct diagnosis *d);
+/* The test went on waiting for a result after another task's proved pause, as it does after a lost wake-up. */
+bool reruns_show_vain_wait(const struct account *a);
+struct hang_waiter reruns_paused_waiter(const struct account *a); /* the paused task at the failure, if DRD looked */
 
 #endif

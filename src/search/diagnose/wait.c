@@ -106,6 +106,7 @@ static bool confirm(struct search *x, size_t index)
     test_step_stack(&s->test, step, &w->stack);
     w->ns = x->ns;
     w->is_during_delay = s->result.delays && step->time > s->begins[0];
+    w->is_outlasted = step->time < s->delay_ends && (s->has_hung || step->time + x->ns < s->test.time);
     w->rates = compare_with_step(s, &sleep);
     w->with = count_of(w->rates.without);
     w->without = count_of(w->rates.with);

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <time.h>
@@ -51,6 +52,29 @@ static void test_deadline(struct log *log)
     assert(!error);
 }
 
+/* It looks for a request only after it has been woken. */
+static void *server(void *argument)
+{
+    struct log *log = argument;
+    pthread_mutex_lock(&log->lock);               /* at: server */
+    pthread_cond_wait(&log->changed, &log->lock); /* at: sleeper */
+    log->synced = 7;
+    pthread_cond_signal(&log->changed);
+    pthread_mutex_unlock(&log->lock);
+    return NULL;
+}
+
+/* The client checks after `patience` microseconds. */
+static int test_request(struct log *log, unsigned patience)
+{
+    pthread_cond_signal(&log->changed);
+    usleep(patience);
+    if (synced_read(log) == 7)
+        return 0;
+    puts("error: the request timed out");
+    return 1;
+}
+
 static int test_random(void)
 {
     unsigned char id = 0;
@@ -67,7 +91,11 @@ int main(int argc, char **argv)
     if (argc < 2)
         return test_random();
 
-    pthread_create(&thread, NULL, syncer, &log);
+    pthread_create(&thread, NULL, strcmp(argv[1], "request") ? syncer : server, &log);
+    if (argc > 2) {
+        usleep(2000);
+        return test_request(&log, atoi(argv[2]));
+    }
     if (!strcmp(argv[1], "early"))
         test_early(&log);
     else
