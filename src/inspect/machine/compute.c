@@ -137,6 +137,17 @@ static bool matches_constant(const struct decoded *d)
     return bytes_value(CELL(p->cell).byte + p->offset, p->size) == bytes_value(CELL(CELL_IMMEDIATE).byte, p->size);
 }
 
+/* An allocator computes each address from the sizes of earlier blocks, and so from any input that once gave a size.
+ * That input has not decided whether a pointer is null. */
+ALWAYS_INLINE bool is_null_test_after_input(const struct decoded *d, uint32_t label)
+{
+    if (d->action != DO_COMPARE || label_rank(label) != RANK_INPUT - 1 || d->operand[0].size != sizeof(uint64_t))
+        return false;
+    const unsigned tested = d->operand[0].cell, other = d->operand[1].cell;
+    const bool is_derived = !label_is_exact(CELL(tested).label[0]);
+    return is_derived && value_may_be_pointer(CELL(tested).word) && (other == tested || !CELL(other).word);
+}
+
 void compute_execute(const struct decoded *d)
 {
     uint32_t label;
@@ -148,6 +159,8 @@ void compute_execute(const struct decoded *d)
     } else {
         const struct sources s = sources_read(d, false);
         label = library_result(d, &s);
+        if (is_null_test_after_input(d, label))
+            label = machine.made;
         stub_run(d);
         for (const struct operand *p = d->operand; p < d->operand + d->operands; p++) {
             if (p->is_written)

@@ -4,8 +4,6 @@
 
 #define ROUNDS_MOST 4096 /* of a loop without a call */
 #define UNWIND_MOST 1000 /* frames */
-#define POINTER_LEAST (1ull << 39)
-#define POINTER_END (1ull << 47)
 #define NO_CUT UINT32_MAX
 
 static uint32_t straight_from;     /* the first operation since the latest call or return */
@@ -144,8 +142,7 @@ uint32_t control_global(void)
 static void choice_open(const struct decoded *d, uint32_t cause)
 {
     struct thread *t = &machine.thread;
-    const uint64_t value = op_at(label_op(cause))->value;
-    if (value >= POINTER_LEAST && value < POINTER_END) /* Tests of a pointer's alignment or bounds say nothing. */
+    if (value_may_be_pointer(op_at(label_op(cause))->value)) /* Tests of a pointer's alignment or bounds say nothing. */
         return;
     text_find_joins(d->function);
     if (d->doomed)

@@ -54,6 +54,11 @@ static inline uint32_t label_merge(uint32_t a, uint32_t b)
     return MAX(a & ~RANK_UNIT, b & ~RANK_UNIT);
 }
 
+static inline bool value_may_be_pointer(uint64_t value)
+{
+    return value >= 1ull << 39 && value < 1ull << 47;
+}
+
 ALWAYS_INLINE void labels_fill(uint32_t *label, uint32_t with, size_t count)
 {
     for (size_t i = 0; i < count; i++)
