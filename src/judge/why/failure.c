@@ -219,6 +219,8 @@ bool why_failure_start(struct why *w, uint32_t process, uint64_t event, const st
     if (is_fault)
         fault_start(out);
     if (is_fault || (place ? place_start(out, last, place) : exit_start(out))) {
+        if (!is_fault)
+            why_wait_start(out);
         out->is_check |= out->line && code_is_of_test(out->line->file, out->line->function);
         out->is_unwanted = out->is_check;
         return true;

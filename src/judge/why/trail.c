@@ -83,6 +83,12 @@ bool trail_is_in_codec(const struct trail *t, const struct strand *s, uint32_t o
     return !t->is_close_up && map_get(&t->codecs, map_pair_key((uintptr_t)s->graph, s->graph->graph->op[op].frame));
 }
 
+bool trail_is_bound(const struct trail *t, const struct strand *s, uint32_t branch)
+{
+    const struct op *op = s->graph->graph->op;
+    return t->bound && s->graph == t->lead[0]->at.graph && op[branch].insn == op[t->bound].insn;
+}
+
 bool trail_is_of_test(const struct trail *t, const struct code_line *line)
 {
     return line->file == t->test_file || code_is_of_test(line->file, line->function);
@@ -186,7 +192,8 @@ void trail_line_follow(struct trail *t, struct strand s, uint32_t op, const stru
     for (size_t i = 0; i < count; i++) {
         const struct op *o = &g->op[ops[i]];
         if (g->op[op].kind == OP_BRANCH) { /* Its tests lead to all operands that mattered. */
-            if (ops[i] == op || (op_decides(s.graph, ops[i]) && !branch_is_outvoted(s.graph, ops[i], op)))
+            const bool is_test = op_decides(s.graph, ops[i]) && !trail_is_bound(t, &s, ops[i]);
+            if (ops[i] == op || (is_test && !branch_is_outvoted(s.graph, ops[i], op)))
                 trail_lead_add(t, LEAD_VALUE, s, o->input[0]);
             continue;
         }
@@ -327,6 +334,7 @@ static void start_add(struct trail *t, const struct why_start *start)
     s.period.from = has_polled ? s.graph->graph->op[statement].frame : 0;
     t->first_message = first_message_find(s.graph);
     t->request = start->request;
+    t->bound = start->bound;
     if (!start->obstacles && (start->values ? LABEL_OP(start->value[0]) : statement) < t->first_message)
         t->first_message = 0;
     lead_make(t, LEAD_VALUE, s, 0)->is_done = true;
@@ -348,6 +356,8 @@ static void start_add(struct trail *t, const struct why_start *start)
         s = strand_plain(s);
     trail_lead_add(t, LEAD_GUARDS, strand_aside(s, has_values && !has_polled), statement);
     trail_lead_add(t, LEAD_VALUE, strand_aside(strand_plain(of_question), 2), start->request.delivered);
+    trail_lead_add(t, LEAD_VALUE, strand_aside(strand_plain(of_question), ASIDES_SHOWN),
+                   s.graph->graph->op[start->bound].input[0]);
 }
 
 /* It would come before the statement that made the value, which must be the first row. */
@@ -434,6 +444,8 @@ static bool start_widen(struct why_start *start)
     struct why_graph *wide = why_graph_at(start->graph->why, point.process, point.event, &(struct drd_error){0});
     const uint32_t statement = wide ? why_point_find(wide->graph, &point) : 0;
     if (statement) {
+        const struct why_point bound = why_point_of(start->graph->graph, start->bound);
+        start->bound = start->bound ? why_point_find(wide->graph, &bound) : 0;
         start->graph = wide;
         start->statement = statement;
     }

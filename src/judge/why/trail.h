@@ -78,6 +78,7 @@ struct trail {
     struct map codecs;           /* frames that turn a value into bytes, or back */
     bool folds_tests;
     const char *test_file; /* that has the failed check; may be NULL */
+    uint32_t bound;        /* as in why_start */
     bool has_obstacle;
     bool has_waited;            /* The check was made again and again, while time passed. */
     bool has_ended;             /* before the screen was full */
@@ -98,6 +99,7 @@ struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role
                            const struct code_line *line, bool is_minor);
 bool trail_is_of_test(const struct trail *t, const struct code_line *line);
 bool trail_is_in_codec(const struct trail *t, const struct strand *s, uint32_t op);
+bool trail_is_bound(const struct trail *t, const struct strand *s, uint32_t branch); /* in any round */
 /* True only for the first call with these arguments. */
 bool trail_claim(struct trail *t, const struct strand *s, enum lead_kind kind, uint64_t what);
 /* Adds a lead for each value that a line took from other lines. */
@@ -109,6 +111,8 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label);
 void trail_guards_follow(struct trail *t, struct strand s, uint32_t from);
 /* Of `a || b` with `a` false and `b` true, only `b` decided. Both are branches. */
 bool branch_is_outvoted(const struct why_graph *g, uint32_t earlier, uint32_t last);
+/* The previous execution of its instruction in the same call, or 0. */
+uint32_t op_previous_round(const struct graph *g, uint32_t op);
 /* Whether the check was repeated, or ran because a loop had just given up. */
 bool check_has_polled(const struct graph *g, uint32_t check);
 

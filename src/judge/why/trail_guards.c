@@ -72,8 +72,7 @@ bool branch_is_outvoted(const struct why_graph *wg, uint32_t earlier, uint32_t l
     return other_way == g->op[last].value || have_one_line;
 }
 
-/* The previous execution of its instruction in the same call, or 0. */
-static uint32_t op_previous_round(const struct graph *g, uint32_t op)
+uint32_t op_previous_round(const struct graph *g, uint32_t op)
 {
     const struct op *o = &g->op[op];
     for (uint32_t n = op - 1; op && n > o->frame; n--) {
@@ -103,7 +102,7 @@ static bool is_new_guard(struct trail *t, const struct strand *s, uint32_t op, u
 {
     const struct op *o = &s->graph->graph->op[op];
     if (!op_decides(s->graph, op) || text_is_select(code_text(s->graph->graph->code, why_line_of(s->graph, op))) ||
-        branch_is_outvoted(s->graph, op, guarded))
+        branch_is_outvoted(s->graph, op, guarded) || trail_is_bound(t, s, op))
         return false;
 
     const uint64_t key = map_pair_key(map_pair_key((uintptr_t)s->graph, o->frame), map_pair_key(o->insn, o->value));

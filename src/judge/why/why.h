@@ -103,6 +103,7 @@ struct why_start {
     bool is_unwanted;           /* Another value or way was expected, so what did not happen matters too. */
     const struct obstacles *obstacles; /* Optional: the trail goes on from what `why not` has found. */
     bool is_check;                     /* The line is a check of a test, so the test's other lines are folded. */
+    uint32_t bound;                    /* Not 0: the line is the condition of a wait, which gave up at this branch. */
     bool is_decision;                  /* The line should not have run, so only its guards are followed. */
 };
 
@@ -115,6 +116,9 @@ uint32_t why_maker(struct why_graph *g, uint32_t label);
  * message names, or NULL. */
 bool why_failure_start(struct why *w, uint32_t process, uint64_t event, const struct replay_frame *place,
                        struct why_start *out, struct drd_error *e);
+
+/* wait_loop.c. If the check failed because a loop gave up waiting, the start moves to that loop's condition. */
+void why_wait_start(struct why_start *check);
 
 /* Whom a question is about, and up to when. */
 struct why_subject {
