@@ -266,7 +266,8 @@ static void json_cause(struct json_writer *j, const struct verdict *v)
     for (size_t i = 0; !v->cause.rule_break && i < sizeof absent / sizeof *absent; i++)
         jw_put_string(j, absent[i], NULL);
     jw_put_string(j, "certainty", certainty[v->cause.certainty]);
-    const bool explains_failure = (v->finding && v->cause.rule_break) || v->cause.explains_crash;
+    const bool explains_failure = (v->finding && v->cause.rule_break) || v->cause.explains_crash ||
+                                  cause_explains_check(&v->cause, v->finding);
     jw_put_string(j, "evidence", explains_failure ? claim_evidence_id(v->cause.evidence) : NULL);
     json_sentence(j, "settle", &v->cause.settle);
     json_alternative(j, v->cause.rule_break);

@@ -1,5 +1,6 @@
 /* A rule of Raft that a node broke, in a run without a violation. */
 #include "account/account.h"
+#include "cause/cause.h"
 #include "cause/library.h"
 #include "describe/beside.h"
 #include "describe/describe.h"
@@ -14,6 +15,9 @@ static void rule_screen(struct diagnostic *d, const struct explanation *x, const
     const struct verdict *v = x->verdict;
     if (v->cause.explains_crash) {
         break_describe(d, v, v->cause.evidence);
+    } else if (cause_explains_check(&v->cause, v->finding)) {
+        break_describe(d, v, CLAIM_SEEN);
+        diagnostic_note(d, NOTE_EVIDENCE, "the failed check read the value that this decision wrote");
     } else if (v->cause.rule_break->is_lasting && x->account->failed) {
         break_describe(d, v, CLAIM_SEEN);
     } else {

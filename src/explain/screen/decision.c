@@ -1,6 +1,7 @@
 /* A broken rule on the first screen, and the line at which the node decided to break it. */
 #include <string.h>
 
+#include "cause/cause.h"
 #include "cause/decision.h"
 #include "cause/inside.h"
 #include "cause/safety.h"
@@ -128,7 +129,8 @@ void break_describe(struct diagnostic *d, const struct verdict *v, enum claim_ev
     char says[SENTENCE_MAX];
     d->class = b->class;
     const char *prefix = v->cause.certainty == CERTAINTY_LIKELY ? "likely: " : "";
-    if (d->is_warning && verdict_doubts(v)) /* The rule is the finding, and not the cause of another. */
+    const bool is_finding = d->is_warning || cause_explains_check(&v->cause, v->finding); /* No other confirms it. */
+    if (is_finding && verdict_doubts(v))
         prefix = grade_prefix(GRADE_POSSIBLE);
     diagnostic_title(d, evidence, "%s%s", prefix, short_text(v, &b->says, says));
     decision_describe(d, v);

@@ -310,6 +310,11 @@ bool cause_is_only_possible(const struct cause *c, const struct raft_finding *f)
     return f && c->rule_break && c->evidence == CLAIM_POSSIBLE;
 }
 
+bool cause_explains_check(const struct cause *c, const struct raft_finding *f)
+{
+    return !f && !c->explains_crash && c->evidence == CLAIM_SEEN;
+}
+
 /* A cause is known only if the break, its class and its link to the violation were all observed. The harm that a rule
  * predicts confirms the inferred entries on which that rule rests. */
 static void judge(struct cause *c, const struct raft_model *m, const struct raft_finding *f)

@@ -18,6 +18,8 @@ void cause_find_crash(struct cause *c, const struct raft_model *m, uint32_t proc
 const struct raft_break *cause_former(const struct raft_model *m, const struct raft_finding *f, const bool *precedes);
 /* A broken rule came before the violation `f`, and no recorded events link the two. It must not be called the cause. */
 bool cause_is_only_possible(const struct cause *c, const struct raft_finding *f);
+/* There is no violation, and the failed check tested the value that the broken rule wrote. */
+bool cause_explains_check(const struct cause *c, const struct raft_finding *f);
 /* The first broken rule that is certain, and spoils something if it is to explain a harm. What is only likely, and did none, may be a
  * machine that was busy: it does not stand before what is in every run of one mistake. NULL: none. */
 const struct raft_break *cause_rule(const struct raft_model *m, bool harmful);

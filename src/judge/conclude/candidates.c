@@ -1,6 +1,7 @@
 #include "conclude/candidates.h"
 
 #include "account/reruns.h"
+#include "cause/cause.h"
 #include "cause/safety.h"
 #include "clients/checked.h"
 #include "clues/clues.h"
@@ -183,7 +184,7 @@ bool rule_claim(const struct verdict *v, struct claim *out)
         return false;
 
     decision_stop_set(v, out);
-    if (v->cause.explains_crash || verdict_is_rule_under_faults(v))
+    if (cause_explains_check(&v->cause, v->finding) || v->cause.explains_crash || verdict_is_rule_under_faults(v))
         return true;
     const bool has_failed = verdict_has_failed(v) || hangs_event(v->hangs);
     if (has_failed && v->cause.rule_break->is_lasting && !v->is_after_failure && !v->is_rule_apart)

@@ -582,8 +582,10 @@ static bool read_rest(struct conclusion *c, const struct conclusion_run *run, un
         choose_failure(c);
         pass_conclude(c, run, query ?: &(struct completion_query){"", SKIPS_UNPRINTED});
     }
-    if (good && c->verdict.account)
+    if (good && c->verdict.account) {
+        first_answer_link_rule(c, run, has_answer ? &why : NULL);
         choose_cause(&c->verdict);
+    }
     if (good && has_answer && c->verdict.account)
         first_answer_conclude(c, run, &why);
     why_fini(&why);

@@ -12,8 +12,10 @@
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "why/not.h"
 
 #define ANSWER_FACT "first_answer"
+#define LINK_FACT "rule_link"
 
 static bool fact_write(struct store *s, const void *text)
 {
@@ -127,6 +129,55 @@ void first_answer_conclude(struct conclusion *c, const struct conclusion_run *ru
     first_answer_free(a);
     if (offers_check && v->can_follow_failure)
         v->first_answer = xmemdup(&(struct first_answer){.question = OF_CHECK}, sizeof *v->first_answer);
+}
+
+/* ---- from a broken rule to a failed check ---- */
+
+static bool link_write(struct store *s, const void *text)
+{
+    return store_fact_set(s, LINK_FACT, text, NULL);
+}
+
+static bool check_tests_decision(struct why *w, const struct conclusion *c)
+{
+    struct why_start decision, check;
+    const struct rule_place place = first_question_rule_start(w, &c->verdict, &decision, &(struct drd_error){0});
+    if (!place.op || place.kind != PLACE_OF_DECISION || !first_question_check_start(w, c, &check))
+        return false;
+
+    const struct graph *g = check.graph->graph;
+    const struct why_point point = why_point_of(decision.graph->graph, place.op);
+    const uint32_t write = point.process == g->process ? why_point_find(g, &point) : 0;
+    uint32_t load[TESTED_MOST];
+    for (size_t i = write ? fields_tested(g, check.statement, false, load) : 0; i--;) {
+        if (LABEL_OP(g->op[load[i]].input[0]) == write)
+            return true;
+    }
+    return false;
+}
+
+void first_answer_link_rule(struct conclusion *c, const struct conclusion_run *run, struct why *w)
+{
+    struct verdict *v = &c->verdict;
+    const struct raft_break *b = v->cause.rule_break;
+    const bool is_aside = b && !v->finding && !v->promise && !v->has_inside_faults && !v->cause.explains_crash;
+    const bool may_precede_check = is_aside && !b->is_lasting && !v->is_after_failure && !v->is_rule_apart;
+    const uint32_t checker = c->moment.source == MOMENT_CALL ? c->moment.at.process : failed_process(c);
+    if (!may_precede_check || !c->failure.failed || checker != b->at.process)
+        return;
+
+    char *key = xasprintf("%" PRIu64 " %" PRIu64 " %d ", c->model->facts, b->at.order, b->class);
+    char *result = store_fact_text(run->store, LINK_FACT);
+    if (!text_starts(result, key) && w && store_has(run->store, STORE_STREAMS)) {
+        free(result);
+        result = xasprintf("%s%d", key, check_tests_decision(w, c));
+        if (w->graphs && !tracer_any_failed())
+            kept_change(run->store, link_write, result);
+    }
+    if (text_starts(result, key) && text_ends(result, "1") && v->cause.evidence == CLAIM_POSSIBLE)
+        v->cause.evidence = CLAIM_SEEN;
+    free(result);
+    free(key);
 }
 
 void first_answer_free(struct first_answer *a)

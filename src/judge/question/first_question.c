@@ -29,29 +29,44 @@ static const struct account_panic *first_rust_panic(const struct conclusion *c)
     return a && a->panics > 1 && a->panic->printed && a->panic->is_replayed ? a->panic : NULL;
 }
 
-static bool item_answer(struct why *w, const struct conclusion *c, const struct failure_item *item,
-                        struct why_answer *a, struct drd_error *e)
+/* Also gives the place that the message names. `*failed` becomes the first of several panics. */
+static bool item_start(struct why *w, const struct conclusion *c, const struct failure_item **failed,
+                       struct replay_frame *place, struct why_start *start, struct drd_error *e)
 {
+    const struct failure_item *item = *failed;
     const bool has_moment = c->moment.source == MOMENT_CALL && item == c->failure.item;
     uint32_t process = has_moment ? c->moment.at.process : item->process;
     uint64_t event = has_moment ? c->moment.at.sequence : item->event;
     const struct account_panic *first = item->panic ? first_rust_panic(c) : NULL;
     if (first) {
-        item = &first->printed->item;
+        item = *failed = &first->printed->item;
         process = first->process;
         event = first->replayed.event;
     }
 
     const struct failure_place *library = &item->stack.dependency;
-    struct replay_frame place = replay_frame_at(library->function, library->file, library->line);
-    struct drd_error ignored = {0};
+    *place = replay_frame_at(library->function, library->file, library->line);
+    if (place->line && why_failure_start(w, process, event, place, start, &(struct drd_error){0}))
+        return true;
+    *place = item->line ? replay_frame_at(item->function, item->file, item->line) : account_place(c->verdict.account);
+    return why_failure_start(w, process, event, place, start, e);
+}
+
+bool first_question_check_start(struct why *w, const struct conclusion *c, struct why_start *out)
+{
+    const struct failure_item *item = first_question_item(c);
+    struct replay_frame place;
+    const bool has_line = item && (item->line || account_place(c->verdict.account).line);
+    return has_line && !failure_is_go_timeout(item) && item_start(w, c, &item, &place, out, &(struct drd_error){0});
+}
+
+static bool item_answer(struct why *w, const struct conclusion *c, const struct failure_item *item,
+                        struct why_answer *a, struct drd_error *e)
+{
+    struct replay_frame place;
     struct why_start start;
-    if (!place.line || !why_failure_start(w, process, event, &place, &start, &ignored)) {
-        place =
-            item->line ? replay_frame_at(item->function, item->file, item->line) : account_place(c->verdict.account);
-        if (!why_failure_start(w, process, event, &place, &start, e))
-            return false;
-    }
+    if (!item_start(w, c, &item, &place, &start, e))
+        return false;
     if (start.line && !start.is_check && !is_in_function(&start, &place)) /* That was a logger, or was deferred. */
         place = replay_frame_at("", start.line->file, start.line->line);
 

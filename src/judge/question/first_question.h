@@ -48,6 +48,8 @@ bool first_question_stall(struct why *w, const struct conclusion *c, struct why_
 bool first_question_ticks(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
 bool first_question_open_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
 
+/* The start of OF_CHECK, if the failure has a line. */
+bool first_question_check_start(struct why *w, const struct conclusion *c, struct why_start *out);
 /* The message that names the failure. NULL if the command printed none. */
 const struct failure_item *first_question_item(const struct conclusion *c);
 

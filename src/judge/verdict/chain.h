@@ -36,7 +36,7 @@ struct cause {
     const struct raft_break *rule_break; /* NULL: unknown */
     const struct raft_break *former;     /* the cause by cause_former, for an alias; NULL: unknown */
     enum certainty certainty;
-    enum claim_evidence evidence; /* that the break caused the violation or the crash; else CLAIM_POSSIBLE */
+    enum claim_evidence evidence; /* that the break caused the violation, the crash or the failed check */
     bool explains_crash;          /* There is no violation, and a node crashed in the step at rule_break->in_hand. */
     struct sentence settle;       /* what would make a likely cause known; empty: nothing is open */
     struct chain_step step[CHAIN_STEPS];
