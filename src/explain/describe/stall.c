@@ -1,4 +1,5 @@
 /* A cluster that was stuck, lost its leader or left a member behind, and a simulation that could not continue. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "account/account.h"
@@ -8,6 +9,7 @@
 #include "describe/describe.h"
 #include "screen/parts.h"
 #include "stall/stall.h"
+#include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/names.h"
 #include "verdict/test_checks.h"
@@ -78,25 +80,13 @@ static void crash_loop_promote(struct diagnostic *d, const struct account *a, co
     }
 }
 
-/* The stall is then a consequence of the clue. */
-static void root_describe(struct diagnostic *d, const struct verdict *v, const struct stall *s)
-{
-    char headline[REASON_TEXT];
-    d->class = s->class;
-    reasons_describe(d, v, &v->clues->section[CLUE_CAUSE], CLAIM_SEEN);
-    diagnostic_note(d, NOTE_HARM, "%s", stall_headline(v, s, headline));
-}
-
 static void stall_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
 {
     const struct verdict *v = x->verdict;
     const struct stall *s = claim->stall;
     if (verdict_has_failed(v) || s->period.is_open) {
         d->is_warning = !verdict_has_failed(v);
-        if (v->clues && v->clues->explains_stall)
-            root_describe(d, v, s);
-        else
-            stall_describe(d, v, s);
+        stall_describe(d, v, s);
         crash_loop_promote(d, v->account, s);
     } else {
         past_describe(d, v, s);
@@ -113,7 +103,7 @@ static void stall_lead(const struct verdict *v, const struct stall *s, char out[
     *out = '\0';
     verdict_short_reasons(v, &s->cause, &renamed);
     for (struct reason_line line = {0}; !*out && reasons_next_line(&renamed, &line);) {
-        if (!reason_is_context(&renamed.item[line.first]))
+        if (!reason_is_context(&renamed.item[line.first]) && !reason_is_lawful(&renamed.item[line.first]))
             text_copy(line.text, out, REASON_TEXT);
     }
     reasons_fini(&renamed);
@@ -177,18 +167,28 @@ const struct stall *stalls_under(const struct stalls *all, enum section section)
     return cause_heading(s) == section && reasons_have_line(&s->cause) ? s : NULL;
 }
 
-/* Clues that explain the stall's own cause stand before it. */
+/* Adds the lines that describe correct behaviour, or else all the others. */
+static void cause_rows(struct doc *d, const struct verdict *v, const struct stall *s, bool are_lawful)
+{
+    struct reasons part = s->cause;
+    part.item = xmemdup(part.item, part.count * sizeof *part.item);
+    bool is_lawful = false;
+    for (struct reason *r = part.item; r < part.item + part.count; r++) {
+        is_lawful = r->continues ? is_lawful : reason_is_lawful(r);
+        r->is_hidden |= is_lawful != are_lawful;
+    }
+    reason_rows(d, v, &part, STALL_LINES);
+    free(part.item);
+}
+
 static void stall_cause_section(struct doc *d, const struct verdict *v, const struct stall *s,
                                 const struct clues *clues)
 {
-    const bool is_cause = s->evidence != CLAIM_POSSIBLE;
-    const bool has_root = clues && is_cause && clues->explains_stall;
+    cause_rows(d, v, s, true);
     doc_section(d, cause_heading(s));
-    if (has_root)
-        reason_rows(d, v, &clues->section[CLUE_CAUSE], STALL_LINES);
-    reason_rows(d, v, &s->cause, STALL_LINES);
-    if (clues && !has_root)
-        reason_rows(d, v, &clues->section[is_cause ? CLUE_CAUSE : CLUE_POSSIBLE], STALL_LINES);
+    cause_rows(d, v, s, false);
+    if (clues)
+        reason_rows(d, v, &clues->section[s->evidence == CLAIM_POSSIBLE ? CLUE_POSSIBLE : CLUE_CAUSE], STALL_LINES);
 }
 
 static void brief_section(struct doc *d, const struct verdict *v)
@@ -308,6 +308,8 @@ static void stall_summary(struct summary *out, const struct conclusion *c, const
     for (struct reason_line cause = {0}; reasons_next_line(&s->cause, &cause);) {
         const size_t used = strlen(out->cause);
         const size_t length = strlen(cause.text);
+        if (reason_is_lawful(&s->cause.item[cause.first]))
+            continue;
         if (used + 1 + length >= sizeof out->cause)
             break;
         if (used)

@@ -71,6 +71,6 @@ bool first_answer_is_offered(const struct diagnostic *d, const struct verdict *v
 {
     const struct first_answer *a = v->first_answer;
     if (a && a->question == OF_CHECK)
-        return d->evidence == CLAIM_POSSIBLE || v->checked;
-    return a && (a->answer.rows || a->question == OF_LOSS);
+        return d->evidence == CLAIM_POSSIBLE || v->checked || *d->since;
+    return a && (a->answer.rows || a->question == OF_LOSS || a->question == OF_OPEN_STALL);
 }

@@ -43,12 +43,6 @@ static size_t title_reason(const struct reasons *all, size_t first)
     return SIZE_MAX;
 }
 
-/* Raft demands these refusals, so they cause nothing. */
-static bool is_lawful(const struct reason *r)
-{
-    return r->kind == REASON_REFUSED_TERM || r->kind == REASON_REFUSED_LOG || r->kind == REASON_REFUSED_VOTED;
-}
-
 /* A full screen loses its last notes first. */
 enum line_rank { LINE_OF_EVIDENCE, LINE_OF_FACT, LINE_OF_CORRECT_BEHAVIOUR, LINE_RANKS };
 
@@ -56,7 +50,7 @@ static enum line_rank line_rank_of(const struct reason *r)
 {
     if (is_evidence(r) || is_arithmetic(r))
         return LINE_OF_EVIDENCE;
-    return is_lawful(r) ? LINE_OF_CORRECT_BEHAVIOUR : LINE_OF_FACT;
+    return reason_is_lawful(r) ? LINE_OF_CORRECT_BEHAVIOUR : LINE_OF_FACT;
 }
 
 size_t reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,

@@ -99,8 +99,7 @@ bool stall_claim(const struct verdict *v, struct claim *out)
     if (!verdict_has_failed(v) &&
         !s->period.is_open) /* An operator wants to know of a past stall, and a test does not. */
         return v->stalls->has_no_test;
-    if (!v->clues || !v->clues->explains_stall)
-        stall_loop_stop(v, &s->period, out->stop);
+    stall_loop_stop(v, &s->period, out->stop);
     return true;
 }
 

@@ -127,8 +127,11 @@ void first_answer_conclude(struct conclusion *c, const struct conclusion_run *ru
         return;
     }
     first_answer_free(a);
+    const bool may_ask_stall = may_ask && is_asked(v, OF_OPEN_STALL) && !first_question_linked_stall(v);
     if (offers_check && v->can_follow_failure)
         v->first_answer = xmemdup(&(struct first_answer){.question = OF_CHECK}, sizeof *v->first_answer);
+    else if (may_ask_stall && first_question_has_open_stall(w, c))
+        v->first_answer = xmemdup(&(struct first_answer){.question = OF_OPEN_STALL}, sizeof *v->first_answer);
 }
 
 /* ---- from a broken rule to a failed check ---- */

@@ -5,7 +5,7 @@
 #include "question/first_question.h"
 
 struct first_answer {
-    enum question question; /* OF_CHECK: the screen only offers `drd why`, and the answer is empty */
+    enum question question; /* OF_CHECK, OF_OPEN_STALL: the screen only offers `drd why`, and the answer is empty */
     struct why_answer answer;
 };
 

@@ -47,6 +47,8 @@ bool first_question_promise(struct why *w, const struct verdict *v, struct why_a
 bool first_question_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
 bool first_question_ticks(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
 bool first_question_open_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
+/* Whether that question has a node to ask about, whose code DRD can follow. This needs no replay. */
+bool first_question_has_open_stall(struct why *w, const struct conclusion *c);
 
 /* The start of OF_CHECK, if the failure has a line. */
 bool first_question_check_start(struct why *w, const struct conclusion *c, struct why_start *out);

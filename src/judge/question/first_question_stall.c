@@ -3,9 +3,10 @@
 
 #include "account/account.h"
 #include "question/first_question.h"
-#include "stall/stall.h"
+#include "stall/span.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/last_steps.h"
 #include "why/ask.h"
 #include "why/not.h"
 
@@ -456,19 +457,42 @@ bool first_question_ticks(struct why *w, const struct conclusion *c, struct why_
     return is_asked;
 }
 
+/* No reason says which of the two failed its part, so the leader is asked first. */
+static bool behind_ask(struct inquiry *q, int leader, int member)
+{
+    q->request = RAFT_APPEND_ENTRIES;
+    q->other = member;
+    if (q->why->names.model->messages && subject_set(q, leader) &&
+        question_ask(q, &(struct stall_question){.asking = ASK_REQUEST, .word = "entries"}))
+        return true;
+    why_answer_fini(q->answer);
+    *q->error = (struct drd_error){0};
+    return subject_set(q, member) && omission_ask(q, "log", false);
+}
+
 bool first_question_open_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
 {
-    const struct stalls *all = c->verdict.stalls;
-    for (size_t i = 0; all && i < all->count; i++) {
-        struct inquiry q = {w, &all->item[i], .answer = a, .error = e};
-        if (!all->item[i].period.is_open)
-            continue;
-        if (is_outside_code(&all->item[i]) || !stall_ask(&q))
-            return false;
+    const struct stall_span span = stall_span_find(&c->verdict);
+    const struct stall behind = {.period = {STALL_MEMBER, span.cluster, span.from, .to = span.to}};
+    struct inquiry q = {w, span.stall ?: &behind, .answer = a, .error = e};
+    bool is_asked = false;
+    if (span.kind == SPAN_STALL)
+        is_asked = !is_outside_code(span.stall) && stall_ask(&q);
+    else if (span.kind == SPAN_BEHIND)
+        is_asked = behind_ask(&q, last_steps_leader(c->verdict.last_steps, span.member), span.member);
+    if (is_asked)
         failure_mention(c, a);
-        return true;
-    }
-    return false;
+    return is_asked;
+}
+
+bool first_question_has_open_stall(struct why *w, const struct conclusion *c)
+{
+    const struct stall_span span = stall_span_find(&c->verdict);
+    const struct node_steps *n = last_steps_of(c->verdict.last_steps, stuck_node(&c->verdict));
+    bool has_question = span.kind == SPAN_BEHIND;
+    for (size_t i = 0; span.stall && !is_outside_code(span.stall) && i < sizeof questions / sizeof *questions; i++)
+        has_question |= reason_find(span.stall, questions[i].reason) != NULL;
+    return has_question && n && why_code(w, n->end.process, &(struct drd_error){0});
 }
 
 const struct stall *first_question_linked_stall(const struct verdict *v)

@@ -147,6 +147,11 @@ bool reason_is_context(const struct reason *r)
     }
 }
 
+bool reason_is_lawful(const struct reason *r)
+{
+    return r->kind == REASON_REFUSED_TERM || r->kind == REASON_REFUSED_LOG || r->kind == REASON_REFUSED_VOTED;
+}
+
 bool reasons_have_line(const struct reasons *all)
 {
     for (size_t i = 0; i < all->count; i++) {

@@ -122,6 +122,8 @@ bool reasons_report(const struct reasons *all, const void *source);
 const char *reason_silent_node(const struct reason *r);
 /* Whether the reason only describes the situation, or says what is not known. It cannot stand alone as a cause. */
 bool reason_is_context(const struct reason *r);
+/* Whether it reports a refusal that Raft demands. That is never a cause. */
+bool reason_is_lawful(const struct reason *r);
 
 /* ---- reason_words.c ---- */
 
