@@ -108,7 +108,7 @@ edit final "$attributes" "$as_learner" n2
 kinds 1 members_differ:n2 x/n1 x/n2 x/n3
 expect 1 "$drd" autopsy x/n1 x/n2 x/n3
 says "the database of n2 has different members"
-says "In the database of n2, $n3 \(n3\) is a learner at unix://n3:2380\. Its log entry at index [0-9]+ makes it a voter at"
+says "In the database of n2, $n3 \(n3\) is a learner at unix://n3:2380\. By its log up to index [0-9]+, it is a voter at"
 edit final "$attributes" "$as_learner" n1 n2 n3
 kinds 1 'members_differ:n1 members_differ:n2 members_differ:n3' x/n1 x/n2 x/n3
 edit learner '"isLearner":true' '"isLearnex":true' n1

@@ -392,10 +392,10 @@ void check_stored_members(struct autopsy *a)
             continue;
         }
         const struct stored_member m = member_logged(d, misfit.id, misfit.index);
-        const char *source = m.index == d->snapshot ? "Its snapshot at" : "Its log entry at";
+        const uint64_t index = m.index ? m.index : misfit.index;
+        const char *source = index && index == d->snapshot ? "snapshot at" : "log up to";
         members_report(a, (struct finding){.node = i, .first = m.index, .last = m.index}, misfit.id,
-                       m.index ? say(a, "%s index %" PRIu64 " makes it %s.", source, m.index, say_status(a, m))
-                               : say(a, "By its log up to index %" PRIu64 ", it is no member.", misfit.index));
+                       say(a, "By its %s index %" PRIu64 ", it is %s.", source, index, say_status(a, m)));
     }
 
     uint64_t at_odds[AUTOPSY_NODES_MAX] = {0};
