@@ -182,14 +182,28 @@ static bool plain_stop_drop(struct diagnostic *d)
     return false;
 }
 
+/* The line that writes to a socket is often only the transport's. */
+static bool send_line_drop(struct diagnostic *d)
+{
+    for (size_t i = d->facts; i-- > 0;) {
+        if (d->fact[i].kind == FACT_PROGRESS && *d->fact[i].place) {
+            *d->fact[i].place = '\0';
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The facts of a stall are its explanation. The notes beside them mostly say the same in other words. */
 static bool stall_shorten(struct diagnostic *d)
 {
     return fact_drop(d, NEED_SPARE) || note_drop(d, NOTE_DETAIL, 1) || context_place_drop(d) || tighten(d) ||
-           note_drop(d, NOTE_POSSIBLE, 1) || note_drop(d, NOTE_EVIDENCE, 3) || fact_drop(d, NEED_USEFUL) ||
-           context_line_drop(d) || note_drop(d, NOTE_EVIDENCE, 2) || plain_stop_drop(d) || last_place_fold(d, 1) ||
-           note_drop(d, NOTE_DETAIL, 0) || fact_drop(d, NEED_IMPORTANT) || last_place_fold(d, 0) || note_drop(d, NOTE_EVIDENCE, 1) ||
-           fact_drop(d, NEED_KEY) || note_drop(d, NOTE_POSSIBLE, 0);
+           note_drop(d, NOTE_POSSIBLE, 2) || note_drop(d, NOTE_EVIDENCE, 3) || fact_drop(d, NEED_USEFUL) ||
+           context_line_drop(d) || plain_stop_drop(d) || last_place_fold(d, 1) || note_drop(d, NOTE_DETAIL, 0) ||
+           note_drop(d, NOTE_NEXT, 0) || note_drop(d, NOTE_EVIDENCE, 2) || note_drop(d, NOTE_POSSIBLE, 1) ||
+           fact_drop(d, NEED_IMPORTANT) || send_line_drop(d) || note_drop(d, NOTE_UNSEEN, 0) ||
+           note_drop(d, NOTE_EVIDENCE, 1) || fact_drop(d, NEED_KEY) || last_place_fold(d, 0) ||
+           note_drop(d, NOTE_POSSIBLE, 0);
 }
 
 /* Facts make way for the failure's own words, and for what DRD knows or suspects about its cause. */

@@ -199,23 +199,32 @@ char *diagnostic_fact_suffix(const struct diagnostic_fact *f)
     return xasprintf("%s%s%s", times, *f->mark ? "  <-- " : "", f->mark);
 }
 
-/* The place ends the row if it fits there. Otherwise it gets a row, without the callers that have no room. */
-static void fact_place_print(const struct canvas *c, const char *place, size_t used, const char *margin)
+/* The bytes of a place that fit these columns, without cutting a frame. The first frame is always taken. */
+static size_t frames_fit(const char *place, size_t columns)
+{
+    const size_t room = fold_row(place, columns);
+    const char *end = strstr(place, ", from ");
+    if (!place[room] || !end)
+        return strlen(place);
+    for (const char *next = end; next && (size_t)(next - place) < room; next = strstr(next + 1, ", from "))
+        end = next;
+    return (size_t)(end - place);
+}
+
+/* The place ends the row if it fits there. Otherwise it gets up to this many rows, and loses its outer callers. */
+static void fact_place_print(const struct canvas *c, const char *place, size_t used, size_t column, size_t rows)
 {
     char *visible = text_visible(place, strlen(place), 0);
-    if (used + strlen("  ") + text_columns(visible) <= c->style.width) {
+    const bool is_short = used + strlen("  ") + text_columns(visible) <= c->style.width;
+    if (is_short)
         fprintf(c->out, "  %s", visible);
-        free(visible);
-        return;
+    for (const char *rest = visible; !is_short && rows-- && *rest; rest += strspn(rest, ", ")) {
+        const size_t length = frames_fit(rest, c->style.width - column);
+        char *row = text_visible(rest, length, c->style.width - column);
+        fprintf(c->out, "\n%*s%s", (int)column, "", row);
+        free(row);
+        rest += length;
     }
-
-    const size_t column = strlen(margin) + CONTINUED;
-    for (char *end = visible + strlen(visible); end > visible && column + text_columns(visible) > c->style.width; end--) {
-        if (text_starts(end, ", from "))
-            *end = '\0';
-    }
-    fprintf(c->out, "\n%*s", (int)column, "");
-    rows_print(c, visible, column, margin, 1);
     free(visible);
 }
 
@@ -232,7 +241,8 @@ static void fact_print(const struct canvas *c, const struct diagnostic_fact *f, 
             (int)(name_width + 2 - text_columns(name)), "");
     rows_print(c, whole, column, margin, TEXT_ROWS);
     if (*f->place)
-        fact_place_print(c, f->place, column + text_columns(whole), margin);
+        fact_place_print(c, f->place, column + text_columns(whole), column + CONTINUED,
+                         f->kind == FACT_WAIT && f->need == NEED_LAST ? 2 : 1);
     fprintf(c->out, "%s\n", *f->mark ? c->style.plain : "");
     free(whole);
     free(suffix);
@@ -286,6 +296,7 @@ static void facts_print(const struct canvas *c)
     size_t width[FACT_KINDS] = {0}; /* of the names */
     for (const struct diagnostic_fact *f = c->d->fact; f < end; f++)
         width[f->kind] = MAX(width[f->kind], text_columns(f->name));
+    width[FACT_PROGRESS] = width[FACT_WAIT] = MAX(width[FACT_PROGRESS], width[FACT_WAIT]);
 
     for (const struct diagnostic_fact *f = c->d->fact; f < end; f++) {
         char *heading = diagnostic_fact_heading(c->d, f);

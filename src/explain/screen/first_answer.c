@@ -1,8 +1,12 @@
 /* What the first screen shows of the first answer of `drd why`. */
+#include <sys/param.h>
+
 #include "cause/decision.h"
 #include "question/first_answer.h"
 #include "screen/parts.h"
 #include "util/text.h"
+
+#define DECISION_ROWS 2 /* A later condition of a trail decided only that the code ran. */
 
 void why_row_describe(struct diagnostic *d, const struct why_row *row, const char *label, bool is_context)
 {
@@ -53,9 +57,11 @@ void first_answer_describe(struct diagnostic *d, const struct verdict *v)
     } else if (a->rows && (question != OF_RULE || is_rule_shown) && row->role == WHY_TURNED_AWAY) {
         why_row_describe(d, row, "turned away at this line, last at", false);
     } else if (a->rows && question == OF_STALL && a->view == WHY_TRAIL) {
-        while (row + 1 < a->row + a->rows && row->role == WHY_PASSED)
+        const struct why_row *end = row + MIN(a->rows, DECISION_ROWS);
+        while (row < end && row->role != WHY_TESTED && row->role != WHY_GUARDED)
             row++;
-        why_row_describe(d, row, "the message depended on this line, at", false);
+        if (row < end)
+            why_row_describe(d, row, "the message depended on this line, at", false);
     } else if (a->rows && a->view == WHY_TRAIL && has_start) {
         while (row < a->row + a->rows && (row->role == WHY_PASSED || shows_function(d, &row->place)))
             row++;

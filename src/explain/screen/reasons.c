@@ -21,6 +21,7 @@ static bool is_arithmetic(const struct reason *r)
     case REASON_ALONE:
     case REASON_REACHES_FEW:
     case REASON_FEW_REACHED:
+    case REASON_FEW_STORED:
     case REASON_ALL_DOWN: return true;
     default: return false;
     }
@@ -48,7 +49,7 @@ enum line_rank { LINE_OF_EVIDENCE, LINE_OF_FACT, LINE_OF_CORRECT_BEHAVIOUR, LINE
 
 static enum line_rank line_rank_of(const struct reason *r)
 {
-    if (is_evidence(r) || is_arithmetic(r))
+    if ((is_evidence(r) && !r->is_injected) || is_arithmetic(r)) /* The user knows what the test did. */
         return LINE_OF_EVIDENCE;
     return reason_is_lawful(r) ? LINE_OF_CORRECT_BEHAVIOUR : LINE_OF_FACT;
 }

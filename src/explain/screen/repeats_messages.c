@@ -71,9 +71,21 @@ static bool need_find(const struct choice *c, struct pair *p)
     const struct node_steps *peer = last_steps_of(c->v->last_steps, p->peer);
     const bool is_peer_down = peer && node_is_down(c->v, peer); /* The table says so. */
     p->need = is_beside_member || is_peer_down ? NEED_USEFUL : NEED_KEY;
-    if (p->need == NEED_KEY && p->state == EXCHANGE_WORKS && has_ceased(c, p))
-        p->need = NEED_IMPORTANT;
+    const bool is_routine = p->state == EXCHANGE_WORKS && p->exchange->request.type != RAFT_INSTALL_SNAPSHOT;
+    if (p->need == NEED_KEY && is_routine && has_ceased(c, p))
+        p->need = NEED_USEFUL;
     return true;
+}
+
+/* Pre-votes that lead to elections have done their part. */
+static bool has_led_to_vote(const struct node_steps *n, const struct last_exchange *x)
+{
+    for (const struct last_exchange *y = n->exchanges.item; y < n->exchanges.item + n->exchanges.count; y++) {
+        const bool is_vote = y->request.type == RAFT_REQUEST_VOTE && !y->request.pre_vote;
+        if (x->request.pre_vote && is_vote && y->request.term + 1 >= x->request.term && y->sent.count >= EXCHANGE_TRIES)
+            return true;
+    }
+    return false;
 }
 
 static void pairs_add(struct choice *c, int node)
@@ -89,7 +101,8 @@ static void pairs_add(struct choice *c, int node)
         if (p.state == EXCHANGE_WORKS && is_last_before_silence(c, n, x))
             p.state = EXCHANGE_ABANDONED;
         const bool is_removed = n->members && !members_lists(n->members, x->request.peer);
-        if (!(is_removed && p.state == EXCHANGE_ABANDONED) && need_find(c, &p))
+        const bool is_over = (is_removed && p.state == EXCHANGE_ABANDONED) || has_led_to_vote(n, x);
+        if (!is_over && need_find(c, &p))
             *ARRAY_ADD(c->pair, c->pairs) = p;
     }
 }
@@ -157,6 +170,8 @@ static void replies_put(const struct choice *c, const struct pair *p, FILE *out)
         tally_put(x->accepted.count ? "and refused" : "refused", x->refused.count, x->sent.count, out);
     if (x->reply.type == RAFT_APPEND_ENTRIES_RESULT && (x->reply.match || !x->reply.success))
         fprintf(out, " (%s %" PRIu64 ")", x->reply.success ? "ack of" : "hint", x->reply.match);
+    if (is_vote && x->reply.term && x->reply.term != x->request.term)
+        fprintf(out, " (in term %" PRIu64 ")", x->reply.term);
     if (x->unheard >= EXCHANGE_TRIES)
         fprintf(out, ", but its last %" PRIu64 " replies did not arrive", x->unheard);
 }

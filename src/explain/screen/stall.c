@@ -144,6 +144,21 @@ static void behind_describe(struct diagnostic *d, const struct verdict *v, int m
                         step_state_text(ahead, text));
 }
 
+/* Nothing links the stall to the failure, so its reasons are only possible causes. */
+static void unlinked_describe(struct diagnostic *d, const struct verdict *v, const struct stall *s)
+{
+    char headline[REASON_TEXT];
+    struct reasons renamed;
+    diagnostic_note(d, NOTE_HARM, "At the end: %s", stall_headline(v, s, headline));
+    verdict_short_reasons(v, &s->cause, &renamed);
+    for (struct reason_line line = {0}; reasons_next_line(&renamed, &line);) {
+        const struct reason *r = &renamed.item[line.first];
+        if (!reason_is_context(r) && !reason_is_lawful(r))
+            diagnostic_note(d, NOTE_POSSIBLE, "%s", line.text);
+    }
+    reasons_fini(&renamed);
+}
+
 /* The facts need the room of the source lines, and the failure is only where the test gave up. */
 static void failure_places_demote(struct diagnostic *d, size_t first)
 {
@@ -171,13 +186,12 @@ void diagnostic_add_stall(struct diagnostic *d, const struct explanation *x, siz
 {
     const struct verdict *v = x->verdict;
     const struct stall_span span = own_span(v);
-    char headline[REASON_TEXT];
     if (x->repeats)
         heading_make(d, x, &span);
     if (span.kind == SPAN_BEHIND)
         behind_describe(d, v, span.member);
     else if (span.stall && !claims_find(&v->claims, CLAIM_STALL) && !claims_find(&v->claims, CLAIM_OUTAGE))
-        diagnostic_note(d, NOTE_HARM, "At the end: %s", stall_headline(v, span.stall, headline));
+        unlinked_describe(d, v, span.stall);
 
     if (stalled_cluster(v) && v->last_steps)
         nodes_describe(d, v, stalled_cluster(v), span.member);

@@ -10,11 +10,13 @@
 #include "verdict/names.h"
 
 #define PARTNERS_MOST 2 /* below one waiter */
+#define WAITS_KEPT 2    /* They stay longer than the table of nodes. */
 
 struct listing {
     struct diagnostic *out;
     const struct waiter *shown[DIAGNOSTIC_WAITS];
     size_t showns;
+    size_t waits; /* without their partners */
 };
 
 static bool is_shown(const struct listing *l, const struct waiter *w)
@@ -118,14 +120,16 @@ static void wait_add(struct listing *l, const struct verdict *v, const struct st
                                                  [STALLED_PRINCIPAL] = NEED_KEY,
                                                  [STALLED_BLOCKED] = NEED_KEY};
     const struct waiter *w = s->waiter;
-    const bool is_first = !l->showns && s->rank >= STALLED_PRINCIPAL;
+    const bool is_first = l->waits < WAITS_KEPT && s->rank >= (l->waits ? STALLED_BLOCKED : STALLED_SINCE);
     const enum diagnostic_need need = is_first ? NEED_LAST : needs[s->rank];
+    l->waits++;
     char name[DIAGNOSTIC_CELL], conduct[2 * DIAGNOSTIC_CELL], others[TEXT_MAX + 16] = "";
     waiter_name(s->hang, w, name);
     conduct_words(s->hang, w, NULL, conduct, sizeof conduct);
     if (w->count > 1)
         snprintf(others, sizeof others, ", with %" PRIu64 " more", w->count - 1);
-    const char *node = verdict_short_name(v, s->hang->process->node);
+    const bool is_only_process = v->hangs->count == 1 && store_process_is_helper(s->hang->process);
+    const char *node = is_only_process ? "-" : verdict_short_name(v, s->hang->process->node);
     stack_add(l, diagnostic_fact(l->out, FACT_WAIT, need, node, "%s %s%s", name, conduct, others), w);
     for (size_t i = 0; w && partner_link(w) && i < PARTNERS_MOST; i++)
         w = partner_add(l, s->hang, w, need);

@@ -46,12 +46,25 @@ struct watch *task_watch(struct inspection *in, struct wait_task *t, enum watch_
     return &in->watch[i];
 }
 
+static bool has_project_frame(const struct stack_frame *frame, size_t frames)
+{
+    for (size_t i = 0; i < frames; i++) {
+        if (stack_frame_is_own(&frame[i]) && frame[i].owner == CODE_PROJECT && frame[i].frame.line)
+            return true;
+    }
+    return false;
+}
+
+/* A wait deep inside a library would leave no room for the project's frames, so only the innermost one is kept. */
 size_t frames_own(const struct stack_frame *frame, size_t frames, struct replay_frame *out, size_t most)
 {
     size_t found = 0;
-    for (size_t i = 0; i < frames && found < most; i++)
-        if (stack_frame_is_own(&frame[i]))
+    for (size_t i = 0; i < frames && found < most; i++) {
+        const bool is_between = found && frame[i].owner != CODE_PROJECT && !has_project_frame(frame, i) &&
+                                has_project_frame(frame + i, frames - i);
+        if (stack_frame_is_own(&frame[i]) && !is_between)
             out[found++] = frame[i].frame;
+    }
     return found;
 }
 

@@ -50,8 +50,8 @@ struct hang {
 /* A later rank says more about a stall. */
 enum stalled_rank {
     STALLED_NOT,
-    STALLED_IDLE,      /* It began with the stall, and sleeps or waits for input; or it ran when a timeout ended the test. */
-    STALLED_SINCE,     /* It began with the stall, at a place where no other thread waits. */
+    STALLED_IDLE,      /* It began with the stall, and sleeps or waits for input. */
+    STALLED_SINCE,     /* It began with the stall, at a place where no other thread waits; or it runs. */
     STALLED_PRINCIPAL, /* the test, or the main thread of a node that made no progress */
     STALLED_BLOCKED,   /* It has waited long for a lock or a receiver. */
 };

@@ -103,8 +103,8 @@ static enum stalled_rank rank_of(const struct hangs *all, const struct hang *h, 
         return STALLED_NOT;
 
     const bool is_own = !replay_frame_is_library(&w->frame[waiter_own_frame(w)]);
-    if (w->kind == WAIT_RUNS)
-        return is_own && all->is_stopped && h->is_awaited ? STALLED_IDLE : STALLED_NOT;
+    if (w->kind == WAIT_RUNS) /* It may be in an endless loop. */
+        return is_own && (is_stopped || h->is_stuck) ? STALLED_SINCE : STALLED_NOT;
     if (!lasts || !began_with_stall(all, h, w))
         return STALLED_NOT;
     if (w->kind == WAIT_JOIN || w->kind == WAIT_GROUP)

@@ -131,13 +131,18 @@ static bool is_last_assignment(const struct why_graph *g, uint32_t store)
     return true;
 }
 
+static bool is_computed(const struct op *o)
+{
+    return o->kind == OP_COMPUTE || o->kind == OP_SELECT;
+}
+
 /* A refusal's flag is often a constant, and stands for its guard. If it is a default, the handler's last decision has
  * kept it. Returns 0 if the flag was computed. */
 static uint32_t refusal_statement(struct why_graph *wg, const struct fact_anchor *f)
 {
     const struct graph *g = wg->graph;
     const uint32_t source = value_source(g, anchors_label(wg, f, ANCHOR_SUCCESS, 0), false);
-    if (g->op[source].kind == OP_COMPUTE || g->op[source].kind == OP_SELECT)
+    if (is_computed(&g->op[source]))
         return 0;
 
     uint32_t frame = g->op[source].frame, first = source;
@@ -184,6 +189,31 @@ static bool omission_ask(const struct inquiry *q, const char *word, bool has_pee
     return why_not_since(q->why, &q->subject, q->from, words, has_peer ? 3 : 1, q->answer, q->error);
 }
 
+/* Asks why the field that this operation loaded has kept its value. False unless a branch turned away repeatedly. */
+static bool field_ask(const struct inquiry *q, const struct why_graph *g, uint32_t load)
+{
+    struct why_subject subject = q->subject;
+    subject.point = why_point_of(g->graph, load);
+    if (load && why_not_since(q->why, &subject, q->from, NULL, 0, q->answer, q->error) && q->answer->rows &&
+        q->answer->row->times > 1)
+        return true;
+    why_answer_fini(q->answer);
+    return false;
+}
+
+/* A reply may be made as a refusal, and become a grant later. Then a branch has skipped the grant. */
+static bool grant_ask(const struct inquiry *q)
+{
+    struct why_graph *g;
+    const struct fact_anchor *f = q->refusal ?: message_find(q, RAFT_FACT_SENT, q->request + 1, NULL);
+    if (!f || !(f = anchors_find(q->why, &f->at, &g, q->error)))
+        return false;
+
+    const uint32_t label = anchors_label(g, f, ANCHOR_SUCCESS, 0);
+    const uint32_t load = value_source(g->graph, label, true), source = value_source(g->graph, label, false);
+    return !is_computed(&g->graph->op[source]) && load != source && field_ask(q, g, load) && q->answer->row->role == WHY_TURNED_AWAY;
+}
+
 /* The leader's next index is the field from which the request has its index, and which is older than the last refusal.
  */
 static bool retry_ask(const struct inquiry *q)
@@ -205,10 +235,7 @@ static bool retry_ask(const struct inquiry *q)
         field =
             o->flags & OP_LOADS && op_accesses_field(g->graph, op) && o->value == f->value[ANCHOR_INDEX] + 1 ? op : 0;
     }
-    struct why_subject subject = q->subject;
-    subject.point = why_point_of(g->graph, field);
-    return field && why_not_since(q->why, &subject, q->from, NULL, 0, q->answer, q->error) && q->answer->rows &&
-           q->answer->row->times > 1;
+    return field_ask(q, g, field);
 }
 
 /* If no node ever answered, DRD knows no code that would. The listing shows how far the request got. */
@@ -256,18 +283,23 @@ static bool origin_ask(const struct inquiry *q, const char *field)
 static bool question_ask(const struct inquiry *q, const struct stall_question *question)
 {
     struct why_answer *a = q->answer;
+    const struct fact_anchor *last = question->asking == ASK_RETRY ? message_find(q, RAFT_FACT_SENT, q->request, NULL) : NULL;
+    if (last && !last->value[ANCHOR_INDEX] && !last->value[ANCHOR_LOG]) /* The leader sends only heartbeats. */
+        return question_ask(q, &(struct stall_question){.asking = ASK_REQUEST, .word = "entries"});
     switch (question->asking) {
     case ASK_FIELD: return omission_ask(q, question->word, false);
     case ASK_STAND: return omission_ask(q, question->word, false) || pre_vote_ask(q);
     case ASK_ORIGIN: return origin_ask(q, question->word);
     case ASK_ANSWER: return omission_ask(q, raft_type_name(q->request + 1), true) || step_ask(q);
     case ASK_REFUSAL:
+        if (grant_ask(q))
+            return true;
+        why_answer_fini(a);
         return sent_ask(q, q->request + 1, ANCHOR_SUCCESS,
                         q->request == RAFT_REQUEST_VOTE ? "refused its vote to" : "rejected AppendEntries from");
     case ASK_RETRY:
         if (retry_ask(q))
             return true;
-        why_answer_fini(a);
         return sent_ask(q, q->request, ANCHOR_INDEX, "sent a prevLogIndex that does not match the log of");
     default:
         if (!omission_ask(q, question->word ?: raft_type_name(q->request), true))

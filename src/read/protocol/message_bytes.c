@@ -22,9 +22,15 @@ struct search {
     const struct message_bytes *wanted;
     bool (*is_changed)(const void *context, const struct raft_fact *f);
     const void *context;
-    bool is_trial;
     size_t found;
 };
+
+static bool is_trial;
+
+bool message_bytes_are_flipped(void)
+{
+    return is_trial;
+}
 
 /* Adapters have a state, so each trial is a copy of this process. It returns into the walk. */
 static void bytes_try(struct search *s, uint8_t *data, size_t length)
@@ -34,7 +40,7 @@ static void bytes_try(struct search *s, uint8_t *data, size_t length)
         int status = -1;
         const pid_t child = at < m->begin + TRIED_BYTES || at + TRIED_BYTES >= m->end ? fork() : -1;
         if (!child) {
-            s->is_trial = true;
+            is_trial = true;
             data[at - s->passed] ^= 1;
             return;
         }
@@ -57,7 +63,7 @@ static void content_see(void *context, struct flow_end *end, enum flow_way way, 
     (void)end, (void)way;
     s->is_plain = data && data == s->raw && at->process == s->process && at->sequence >= s->from;
     s->start = offset - s->passed;
-    if (s->is_plain && s->wanted && !s->is_trial)
+    if (s->is_plain && s->wanted && !is_trial)
         bytes_try(s, (uint8_t *)data, length);
     s->passed += length;
 }
@@ -65,7 +71,7 @@ static void content_see(void *context, struct flow_end *end, enum flow_way way, 
 static void fact_see(void *context, const struct raft_fact *f)
 {
     struct search *s = context;
-    if (s->is_trial && f->message && f->part == s->wanted->part)
+    if (is_trial && f->message && f->part == s->wanted->part)
         _exit(!s->is_changed(s->context, f));
     if (s->is_plain && f->message && !s->wanted)
         *ARRAY_ADD(s->message, s->messages) = (struct message_bytes){f->sequence, .part = f->part};
@@ -85,7 +91,7 @@ static void message_see(void *context, struct flow_end *end, enum flow_way way, 
 static bool event_see(void *context, const struct trace_event *event)
 {
     struct search *s = context;
-    if (s->is_trial)
+    if (is_trial)
         _exit(1);
     s->passed = 0;
     s->is_plain = false;
@@ -97,7 +103,7 @@ static void search_run(struct search *s, struct store *store)
     const struct walk_listener listener = {s, fact_see, message_see, bytes_see, content_see, .event = event_see};
     struct drd_error ignored = {0};
     protocol_walk_all(store, &listener, &ignored);
-    if (s->is_trial)
+    if (is_trial)
         _exit(1);
 }
 

@@ -1,4 +1,4 @@
-/* Where a message and its fields are in the data of a system call. No adapter needs to know of this. */
+/* Where a message and its fields are in the data of a system call. Only a checksum needs to know of this. */
 #ifndef DRD_PROTOCOL_MESSAGE_BYTES_H
 #define DRD_PROTOCOL_MESSAGE_BYTES_H
 
@@ -18,5 +18,7 @@ struct message_bytes *message_bytes_list(struct store *s, uint32_t process, uint
  * for which `is_changed` accepts the result, since a value follows its key. SIZE_MAX: there is none. */
 size_t message_byte_find(struct store *s, uint32_t process, const struct message_bytes *m,
                          bool (*is_changed)(const void *context, const struct raft_fact *f), const void *context);
+/* Whether a bit has been flipped in this process. A message then counts although its checksum is wrong. */
+bool message_bytes_are_flipped(void);
 
 #endif

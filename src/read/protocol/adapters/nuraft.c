@@ -9,6 +9,7 @@
 #include <zlib.h>
 
 #include "protocol/adapter.h"
+#include "protocol/message_bytes.h"
 #include "util/bytes.h"
 
 /* Request {u8 0, u8 type, i32 from, to, u64 term, last term, last index, commit index, u32 length, checksum, flags},
@@ -83,7 +84,7 @@ static bool checksum_good(const uint8_t *bytes)
     uLong sum = crc32(0, bytes, (uInt)covered);
     if (checksum_covers_data(bytes))
         sum = crc32(sum, bytes + REQUEST, data_length(bytes));
-    return sum == le32(bytes + covered);
+    return sum == le32(bytes + covered) || message_bytes_are_flipped();
 }
 
 /* Whether a header is NuRaft's: 1 or 0. If its checksum needs data that has not arrived yet: -1. */
