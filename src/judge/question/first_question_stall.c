@@ -189,16 +189,12 @@ static bool omission_ask(const struct inquiry *q, const char *word, bool has_pee
     return why_not_since(q->why, &q->subject, q->from, words, has_peer ? 3 : 1, q->answer, q->error);
 }
 
-/* Asks why the field that this operation loaded has kept its value. False unless a branch turned away repeatedly. */
+/* Asks why the field that this operation loaded has kept its value. */
 static bool field_ask(const struct inquiry *q, const struct why_graph *g, uint32_t load)
 {
     struct why_subject subject = q->subject;
     subject.point = why_point_of(g->graph, load);
-    if (load && why_not_since(q->why, &subject, q->from, NULL, 0, q->answer, q->error) && q->answer->rows &&
-        q->answer->row->times > 1)
-        return true;
-    why_answer_fini(q->answer);
-    return false;
+    return load && why_not_since(q->why, &subject, q->from, NULL, 0, q->answer, q->error) && q->answer->rows;
 }
 
 /* A reply may be made as a refusal, and become a grant later. Then a branch has skipped the grant. */
@@ -235,7 +231,7 @@ static bool retry_ask(const struct inquiry *q)
         field =
             o->flags & OP_LOADS && op_accesses_field(g->graph, op) && o->value == f->value[ANCHOR_INDEX] + 1 ? op : 0;
     }
-    return field_ask(q, g, field);
+    return field_ask(q, g, field) && q->answer->row->times > 1;
 }
 
 /* If no node ever answered, DRD knows no code that would. The listing shows how far the request got. */
@@ -300,6 +296,7 @@ static bool question_ask(const struct inquiry *q, const struct stall_question *q
     case ASK_RETRY:
         if (retry_ask(q))
             return true;
+        why_answer_fini(a);
         return sent_ask(q, q->request, ANCHOR_INDEX, "sent a prevLogIndex that does not match the log of");
     default:
         if (!omission_ask(q, question->word ?: raft_type_name(q->request), true))
