@@ -34,7 +34,8 @@ static void stall_describe(struct diagnostic *d, const struct verdict *v, const 
     char headline[REASON_TEXT];
     d->class = s->class;
     d->names_nodes = true;
-    const bool has_lines = reasons_describe(d, v, &s->cause, s->evidence);
+    const bool has_lines = reasons_have_line(&s->cause);
+    reasons_describe(d, v, &s->cause, s->evidence);
     if (*d->title)
         diagnostic_note(d, NOTE_HARM, "%s", stall_headline(v, s, headline));
     else

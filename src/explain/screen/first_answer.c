@@ -7,6 +7,7 @@
 #include "util/text.h"
 
 #define DECISION_ROWS 2 /* A later condition of a trail decided only that the code ran. */
+#define TURN_DEPTH_MOST 2 /* A branch that is further from the missing step mostly belongs to other work. */
 
 void why_row_describe(struct diagnostic *d, const struct why_row *row, const char *label, bool is_context)
 {
@@ -50,12 +51,16 @@ void first_answer_describe(struct diagnostic *d, const struct verdict *v)
     const bool wants_row = is_rule_shown && safety->visit.process && !is_complete && safety->place != PLACE_OF_READ;
     const bool has_start = question == OF_CRASH || (question == OF_RULE && wants_row);
     const struct why_row *row = a->row;
+    if (question == OF_STALL && a->view == WHY_NOT && a->rows && row->depth > TURN_DEPTH_MOST)
+        return;
     if (question == OF_LOSS && is_rule_shown && a->notes) {
         diagnostic_note(d, NOTE_HARM, "%s", a->note[0]);
     } else if (question == OF_PROMISE && a->rows) {
         why_row_describe(d, row, "this line ran at", false);
     } else if (a->rows && (question != OF_RULE || is_rule_shown) && row->role == WHY_TURNED_AWAY) {
         why_row_describe(d, row, "turned away at this line, last at", false);
+    } else if (a->rows && question == OF_STALL && a->view == WHY_NOT && *row->remark) {
+        why_row_describe(d, row, "this line last ran at", false);
     } else if (a->rows && question == OF_STALL && a->view == WHY_TRAIL) {
         const struct why_row *end = row + MIN(a->rows, DECISION_ROWS);
         while (row < end && row->role != WHY_TESTED && row->role != WHY_GUARDED)

@@ -19,9 +19,8 @@ void decision_describe(struct diagnostic *d, const struct verdict *v); /* only t
 void diagnostic_finish_raft(struct diagnostic *d, const struct verdict *v);
 const char *short_text(const struct verdict *v, const struct sentence *says, char out[SENTENCE_MAX]);
 
-/* reasons.c: adds a note for each of the first lines. One line is the title instead. Returns the number
- * of lines. */
-size_t reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,
+/* reasons.c: adds a note for each of the first lines. A line with evidence is the title instead. */
+void reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,
                         enum claim_evidence evidence);
 
 /* waits.c: the place of a waiter. `reason` completes its label. */

@@ -44,17 +44,13 @@ static size_t title_reason(const struct reasons *all, size_t first)
     return SIZE_MAX;
 }
 
-/* A full screen loses its last notes first. */
-enum line_rank { LINE_OF_EVIDENCE, LINE_OF_FACT, LINE_OF_CORRECT_BEHAVIOUR, LINE_RANKS };
-
-static enum line_rank line_rank_of(const struct reason *r)
+/* A full screen loses its last notes first. The user knows what the test has injected. */
+static bool comes_first(const struct reason *r)
 {
-    if ((is_evidence(r) && !r->is_injected) || is_arithmetic(r)) /* The user knows what the test did. */
-        return LINE_OF_EVIDENCE;
-    return reason_is_lawful(r) ? LINE_OF_CORRECT_BEHAVIOUR : LINE_OF_FACT;
+    return (is_evidence(r) && !r->is_injected) || is_arithmetic(r);
 }
 
-size_t reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,
+void reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,
                         enum claim_evidence evidence)
 {
     assert(evidence != CLAIM_POSSIBLE);
@@ -66,9 +62,10 @@ size_t reasons_describe(struct diagnostic *d, const struct verdict *v, const str
     const size_t title = is_clue || !has_line ? first.first : title_reason(&renamed, first.first);
 
     size_t count = 0;
-    for (enum line_rank rank = 0; rank < LINE_RANKS; rank++) {
+    for (int is_first = 1; is_first >= 0; is_first--) {
         for (struct reason_line line = {0}; reasons_next_line(&renamed, &line);) {
-            if (line_rank_of(&renamed.item[line.first]) != rank)
+            const struct reason *r = &renamed.item[line.first];
+            if (comes_first(r) != is_first || reason_is_lawful(r))
                 continue;
             if (line.first == title)
                 diagnostic_title(d, evidence, "%s", line.text);
@@ -79,5 +76,4 @@ size_t reasons_describe(struct diagnostic *d, const struct verdict *v, const str
     }
     reasons_fini(&renamed);
     d->names_nodes |= count > 0;
-    return count;
 }

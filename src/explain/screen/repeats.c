@@ -40,13 +40,15 @@ static const struct store_process *process_of(const struct verdict *v, uint32_t 
 }
 
 /* Beside named nodes, a client that polls shows nothing. */
-static bool is_party(const struct verdict *v, uint32_t process)
+static bool is_between_parties(const struct verdict *v, const struct flow_repeat *r)
 {
     bool has_names = false;
     for (size_t i = 0; i < v->processes; i++)
         has_names |= v->process[i].number && !store_process_is_helper(&v->process[i]);
-    const struct store_process *sender = process_of(v, process);
-    return sender && !(has_names && store_process_is_helper(sender));
+    const struct store_process *sender = process_of(v, r->first.process), *receiver = process_of(v, r->receiver);
+    if (!sender || !has_names)
+        return sender;
+    return !store_process_is_helper(sender) && !(r->is_answer && receiver && store_process_is_helper(receiver));
 }
 
 static void bytes_add(struct repeats *out, const struct verdict *v, const struct flow_repeat *r)
@@ -81,7 +83,7 @@ static void repeats_of_bytes(struct repeats *out, const struct verdict *v, struc
     for (int is_of_member = 1; is_of_member >= 0; is_of_member--) {
         for (const struct flow_repeat *r = all.item; r < all.item + all.count && r->count >= STALL_ROUNDS; r++) {
             const bool has_member = member && (r->first.process == member->number || r->receiver == member->number);
-            if (has_member != is_of_member || !is_party(v, r->first.process))
+            if (has_member != is_of_member || !is_between_parties(v, r))
                 continue;
             if (out->rows < BYTE_ROWS)
                 bytes_add(out, v, r);

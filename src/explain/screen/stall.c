@@ -51,7 +51,7 @@ bool verdict_has_stalled(const struct verdict *v)
     const enum span_kind kind = own_span(v).kind;
     if (v->promise)
         return v->promise->is_about_progress || (kind == SPAN_STALL && !*v->promise->line->data);
-    return kind >= SPAN_BEHIND || (v->hangs && (v->hangs->is_stall || v->hangs->stalleds));
+    return kind >= SPAN_STILL || (v->hangs && (v->hangs->is_stall || v->hangs->stalleds));
 }
 
 /* ---- when progress ended ---- */

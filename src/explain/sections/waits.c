@@ -242,6 +242,7 @@ static void json_place(struct json_writer *j, const struct replay_frame *f)
 
 static void json_waiter(struct json_writer *j, const struct hang *h, const struct waiter *w)
 {
+    const bool has_waited = w->kind != WAIT_RUNS && w->since && h->waits.time > w->since_time;
     jw_object(j);
     if (w->unit)
         jw_put_string(j, "unit", units[w->unit].id);
@@ -251,7 +252,7 @@ static void json_waiter(struct json_writer *j, const struct hang *h, const struc
     jw_put_uint(j, "count", w->count);
     jw_put_string(j, "wait", wait_kind_id(w->kind));
     jw_put_bool(j, "timed", w->is_timed);
-    jw_put_known(j, "waited_ns", w->since && h->waits.time > w->since_time ? h->waits.time - w->since_time : 0);
+    jw_put_known(j, "waited_ns", has_waited ? h->waits.time - w->since_time : 0);
     if (w->is_leaked) {
         jw_put_object(j, "leaked");
         json_place(j, &w->started);

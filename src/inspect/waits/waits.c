@@ -113,7 +113,7 @@ static bool goroutines_inspect(struct inspection *in, struct store *s, struct dr
 
 /* ---- threads ---- */
 
-/* A thread has waited since its last event. The simulator writes no time after a call that waited, so later events
+/* A thread has waited since its last event, or has computed since its last call. The simulator writes no time after a call that waited, so later events
  * have an earlier time than they should, until the program reads the clock. */
 static void times_read(struct inspection *in, struct store *s)
 {
@@ -128,7 +128,7 @@ static void times_read(struct inspection *in, struct store *s)
         time = event.time;
         if (!t || t->waiter.id != event.thread)
             t = inspection_task(in, event.thread);
-        if (t && t->waiter.kind != WAIT_RUNS) {
+        if (t && (t->waiter.kind != WAIT_RUNS || event.call >= 0)) {
             t->waiter.since = event.sequence;
             t->waiter.since_time = event.time;
             t->waiter.is_at_most = is_stale;

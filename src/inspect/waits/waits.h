@@ -67,7 +67,7 @@ struct waiter {
     enum wait_kind kind;
     bool is_timed;
     bool is_handed_over; /* Its lock has been unlocked by others than the holder, so the holder proves nothing. */
-    uint64_t since;      /* the sequence of the event at which the wait began; 0: not known */
+    uint64_t since;      /* the sequence of the event at which the wait or the computing began; 0: not known */
     uint64_t since_time; /* ns */
     bool is_at_least;    /* The wait began at `since` or earlier. */
     bool is_at_most;     /* Time may have passed after `since_time`, before the wait began. */

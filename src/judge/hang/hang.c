@@ -465,7 +465,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     if (!is_hang && (wanted & CONCLUSION_SOURCE) && was_stopped(c))
         s.has_hung = s.is_timeout = s.wants_reporter = true;
     const bool has_other_cause = span.stall && !stall_may_be_deadlock(span.stall);
-    s.shows_stall = is_shown && span.kind >= SPAN_BEHIND && !has_other_cause;
+    s.shows_stall = is_shown && span.kind >= SPAN_STILL && !has_other_cause;
     s.wants_reporter |= s.shows_stall || (wanted & CONCLUSION_SOURCE && has_run_long(&s));
     s.wants_nodes |= s.shows_stall;
     if (c->verdict.promise) { /* It keeps its name. Only a node that stopped working can have waits that matter. */
@@ -488,7 +488,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     all->time = s.time = moment_of(&s);
     all->from = span.kind ? span.from : 0;
     const bool has_waited = s.is_timeout || c->moment.wait == MOMENT_WAIT_YES || (is_shown && was_quiet(&s));
-    all->is_stall = has_waited || span.kind >= SPAN_BEHIND || c->verdict.promise;
+    all->is_stall = has_waited || span.kind >= SPAN_STILL || c->verdict.promise;
     s.stuck = wanted & CONCLUSION_SOURCE ? stuck_process(&c->verdict) : NULL;
     if (!hangs_collect(&s, e))
         return false;

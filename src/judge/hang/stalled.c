@@ -11,6 +11,8 @@
 #include "util/text.h"
 #include "waits/java_dump.h"
 
+#define ONSET_SLACK (2 * STALL_SHORTEST) /* A thread may stop this long before the other nodes miss it. */
+
 static uint64_t duration_of(const struct hang *h, const struct waiter *w)
 {
     return w->since && h->waits.time > w->since_time ? h->waits.time - w->since_time : 0;
@@ -79,13 +81,12 @@ static bool has_lasted(const struct hangs *all, const struct hang *h, const stru
            waiter_has_waited_long(w, h->waits.time);
 }
 
-/* A thread may stop a little before the others miss it, and DRD samples goroutines at a fifth of the time left. */
 static bool began_with_stall(const struct hangs *all, const struct hang *h, const struct waiter *w)
 {
     if (!all->from || !w->since)
         return true;
     const uint64_t stall = h->waits.time - MIN(all->from, h->waits.time);
-    return duration_of(h, w) >= stall / 2 && duration_of(h, w) <= stall + MAX(stall / 4, STALL_SHORTEST);
+    return duration_of(h, w) >= stall / 2 && duration_of(h, w) <= stall + ONSET_SLACK;
 }
 
 static enum stalled_rank rank_of(const struct hangs *all, const struct hang *h, const struct waiter *w)
@@ -96,7 +97,7 @@ static enum stalled_rank rank_of(const struct hangs *all, const struct hang *h, 
     if (lasts && waits_for_partner(w))
         return STALLED_BLOCKED;
     const bool is_stopped = h->is_awaited && all->is_stopped;
-    const bool has_hung = (h->is_awaited || h->is_stuck) && lasts;
+    const bool has_hung = lasts && (h->is_awaited || (h->is_stuck && began_with_stall(all, h, w)));
     if ((is_stopped || has_hung) && is_principal(h, w))
         return STALLED_PRINCIPAL;
     if (!all->is_stall)
@@ -104,7 +105,7 @@ static enum stalled_rank rank_of(const struct hangs *all, const struct hang *h, 
 
     const bool is_own = !replay_frame_is_library(&w->frame[waiter_own_frame(w)]);
     if (w->kind == WAIT_RUNS) /* It may be in an endless loop. */
-        return is_own && (is_stopped || h->is_stuck) ? STALLED_SINCE : STALLED_NOT;
+        return is_own && (is_stopped || (lasts && w->since)) ? STALLED_SINCE : STALLED_NOT;
     if (!lasts || !began_with_stall(all, h, w))
         return STALLED_NOT;
     if (w->kind == WAIT_JOIN || w->kind == WAIT_GROUP)

@@ -26,7 +26,8 @@ enum asking {
 
 enum party { NODE, PEER, LEADER };
 
-/* What Raft's rules do not explain comes first. A lawful refusal is asked about only if nothing else is left. */
+/* What Raft's rules do not explain comes first. A lawful refusal is asked about only if nothing else is left. A second
+ * row of a reason is asked if the first has no answer. */
 static const struct stall_question {
     enum reason_kind reason;
     enum party party;
@@ -55,6 +56,7 @@ static const struct stall_question {
     {REASON_HEARTBEATS_UNSENT, NODE, ASK_REQUEST, NULL},
     {REASON_REFUSED_LEASE, NODE, ASK_REFUSAL, NULL},
     {REASON_NO_CANDIDACY, NODE, ASK_FIELD, "role=candidate"},
+    {REASON_NO_CANDIDACY, NODE, ASK_REQUEST, NULL},
     {REASON_REFUSED_TERM, PEER, ASK_FIELD, "term"},
     {REASON_REFUSED_NON_VOTER, NODE, ASK_REFUSAL, NULL},
     {REASON_REFUSED_VOTED, NODE, ASK_REFUSAL, NULL},
@@ -62,6 +64,8 @@ static const struct stall_question {
     {REASON_LOG_ENDS, NODE, ASK_FIELD, "log"},
     {REASON_UNFORCED, NODE, ASK_ORIGIN, "role"},
 };
+
+#define QUESTIONS (sizeof questions / sizeof *questions)
 
 struct inquiry {
     struct why *why;
@@ -374,9 +378,17 @@ static bool stall_ask(struct inquiry *q)
 {
     const struct stall_period *p = &q->stall->period;
     q->request = p->kind == STALL_NO_LEADER ? RAFT_REQUEST_VOTE : RAFT_APPEND_ENTRIES;
-    for (size_t i = 0; i < sizeof questions / sizeof *questions; i++)
-        if (reason_find(q->stall, questions[i].reason))
-            return reason_ask(q, reason_find(q->stall, questions[i].reason), &questions[i]);
+    for (size_t i = 0; i < QUESTIONS; i++) {
+        const struct reason *r = reason_find(q->stall, questions[i].reason);
+        if (!r)
+            continue;
+        const bool is_asked = reason_ask(q, r, &questions[i]);
+        const bool has_other_form = i + 1 < QUESTIONS && questions[i + 1].reason == r->kind;
+        if (!has_other_form || (is_asked && q->answer->rows))
+            return is_asked;
+        why_answer_fini(q->answer);
+        *q->error = (struct drd_error){0};
+    }
     if (p->kind == STALL_NO_COMMIT && reason_find(q->stall, REASON_UNKNOWN))
         return subject_set(q, p->reign.leader) && omission_ask(q, "commit", false);
     return p->kind == STALL_NO_LEADER && candidate_ask(q);
@@ -519,7 +531,7 @@ bool first_question_has_open_stall(struct why *w, const struct conclusion *c)
     const struct stall_span span = stall_span_find(&c->verdict);
     const struct node_steps *n = last_steps_of(c->verdict.last_steps, stuck_node(&c->verdict));
     bool has_question = span.kind == SPAN_BEHIND;
-    for (size_t i = 0; span.stall && !is_outside_code(span.stall) && i < sizeof questions / sizeof *questions; i++)
+    for (size_t i = 0; span.stall && !is_outside_code(span.stall) && i < QUESTIONS; i++)
         has_question |= reason_find(span.stall, questions[i].reason) != NULL;
     return has_question && n && why_code(w, n->end.process, &(struct drd_error){0});
 }

@@ -63,8 +63,10 @@ struct stall_span stall_span_find(const struct verdict *v)
         return (struct stall_span){SPAN_BEHIND, from, to, cluster, .member = member};
     }
     const uint64_t from = last_progress(v, cluster);
-    const bool is_idle = from && from + STALL_SHORTEST <= to;
-    return (struct stall_span){is_idle ? SPAN_IDLE : SPAN_NONE, from, to, cluster, .member = -1};
+    struct stall_span span = {SPAN_NONE, from, to, cluster, .member = -1};
+    if (from && from + STALL_SHORTEST <= to)
+        span.kind = from + STALL_LASTING <= to ? SPAN_STILL : SPAN_IDLE;
+    return span;
 }
 
 int stuck_node(const struct verdict *v)

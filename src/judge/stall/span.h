@@ -7,7 +7,8 @@
 
 enum span_kind {
     SPAN_NONE,
-    SPAN_IDLE,   /* No log has moved for a long time, and nothing shows that one had to. */
+    SPAN_IDLE,   /* No log has moved for a second, and nothing shows that one had to. */
+    SPAN_STILL,  /* The same for so long that the test must have waited for something. */
     SPAN_BEHIND, /* A member has not moved, although its leader is ahead. That is too little for a class. */
     SPAN_STALL,
 };

@@ -44,7 +44,7 @@ struct why_row {
     char remark[160]; /* "skips log.c:88"; "" */
     uint64_t times;   /* how often it turned away, or ran in a loop; 0: it was not counted */
     unsigned parent;  /* the row that depended on this one, from 1; 0: the question */
-    unsigned depth;   /* of calls, in a listing */
+    unsigned depth;   /* of calls, in a listing; in a brief WHY_NOT, the guards and queues up to the goal */
     unsigned folded;  /* lines of its callees that a listing leaves out */
 };
 

@@ -162,7 +162,9 @@ bool not_raft_field(struct omission *o, const char *name, const char *value)
     const struct fact_anchor *last = last_change(o, r->field);
     const uint32_t sampled = sampled_access(o, r->field);
     const bool is_in_store = !sampled && !value && r->field > ANCHOR_COMMIT && changes_ask(o, r, last);
-    const uint32_t access = sampled || is_in_store ? sampled : named_access(o, r);
+    /* Many locals are named after a log, and a single row has no title that would show the guess. */
+    const bool may_guess = !is_in_store && !(o->why->why->is_brief && r->field > ANCHOR_COMMIT);
+    const uint32_t access = sampled || !may_guess ? sampled : named_access(o, r);
     if (access)
         not_field_at(o, access, value, r->words);
     else if (!is_in_store && (value || !changes_ask(o, r, last)))

@@ -23,6 +23,8 @@ static struct why_row *row_add(const struct omission *o, const struct miss *m, u
         if (op_decides(o->why, ops[i]) && lines_are_equal(why_line_of(o->why, ops[i]), line))
             namer_add(o->why->namer, ops[i], line, &row->values);
     row->times = m->times;
+    if (o->why->why->is_brief)
+        row->depth = m->turn.distance + (m->turn.goal ? m->turn.goal->hops : 0);
     return row;
 }
 
