@@ -150,7 +150,8 @@ void diagnostic_fact_place(struct diagnostic_fact *f, const struct replay_frame 
         const char *file = text_base_name(frame[i].file);
         const size_t used = strlen(f->place), room = sizeof f->place - used;
         function_name(&frame[i], function, sizeof function);
-        if (*function != '<' && !text_starts(function, "operator")) /* The arguments of a template would fill the row. */
+        if (*function != '<' &&
+            !text_starts(function, "operator")) /* The arguments of a template would fill the row. */
             function[strcspn(function, "<")] = '\0';
         if (!*function && !frame[i].line)
             snprintf(function, sizeof function, "%.100s+0x%" PRIx64, frame[i].object, frame[i].offset);

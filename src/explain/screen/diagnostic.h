@@ -131,12 +131,12 @@ struct diagnostic {
     size_t notes;
     struct diagnostic_fact fact[DIAGNOSTIC_FACTS]; /* in the order of their kinds */
     size_t facts;
-    size_t left_out[FACT_KINDS]; /* facts that had no room */
-    char group[RAFT_NODE_NAME];  /* of the table, if the servers have several Raft groups */
+    size_t left_out[FACT_KINDS];     /* facts that had no room */
+    char group[RAFT_NODE_NAME];      /* of the table, if the servers have several Raft groups */
     char since[DIAGNOSTIC_TEXT / 2]; /* the heading of the repeats and waits of a stall; else "" */
-    struct logs_table logs;      /* at a violation */
-    const char *stop_label;      /* a constant: "stop at the pause"; NULL: the replay stops at the failure */
-    char stop_event[96];         /* where that replay stops */
+    struct logs_table logs;          /* at a violation */
+    const char *stop_label;          /* a constant: "stop at the pause"; NULL: the replay stops at the failure */
+    char stop_event[96];             /* where that replay stops */
     struct diagnostic_command command[DIAGNOSTIC_COMMANDS];
     size_t commands;
     bool offers_step;      /* The last command shows one of the steps. */

@@ -6,7 +6,7 @@
 #include "screen/parts.h"
 #include "util/text.h"
 
-#define DECISION_ROWS 2 /* A later condition of a trail decided only that the code ran. */
+#define DECISION_ROWS 2   /* A later condition of a trail decided only that the code ran. */
 #define TURN_DEPTH_MOST 2 /* A branch that is further from the missing step mostly belongs to other work. */
 
 void why_row_describe(struct diagnostic *d, const struct why_row *row, const char *label, bool is_context)

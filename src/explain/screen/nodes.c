@@ -79,7 +79,8 @@ static void members_list(struct table *t, const struct raft_cluster *cluster)
     for (int i = 0; (size_t)i < t->v->model->nodes; i++) {
         const struct node_steps *n = last_steps_of(t->v->last_steps, i);
         if (node_is_listed(t->v, (size_t)i, cluster))
-            *ARRAY_ADD(t->member, t->members) = (struct member){i, step_node_name(&t->names, i), n, node_is_down(t->v, n)};
+            *ARRAY_ADD(t->member, t->members) =
+                (struct member){i, step_node_name(&t->names, i), n, node_is_down(t->v, n)};
     }
     if (t->members)
         qsort(t->member, t->members, sizeof *t->member, by_name);

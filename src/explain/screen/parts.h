@@ -21,7 +21,7 @@ const char *short_text(const struct verdict *v, const struct sentence *says, cha
 
 /* reasons.c: adds a note for each of the first lines. A line with evidence is the title instead. */
 void reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,
-                        enum claim_evidence evidence);
+                      enum claim_evidence evidence);
 
 /* waits.c: the place of a waiter. `reason` completes its label. */
 void waiter_describe(struct diagnostic *d, const struct explanation *x, const struct hang *h, const struct waiter *w,

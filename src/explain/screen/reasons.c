@@ -51,7 +51,7 @@ static bool comes_first(const struct reason *r)
 }
 
 void reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,
-                        enum claim_evidence evidence)
+                      enum claim_evidence evidence)
 {
     assert(evidence != CLAIM_POSSIBLE);
     struct reasons renamed;

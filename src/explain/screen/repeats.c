@@ -56,11 +56,10 @@ static void bytes_add(struct repeats *out, const struct verdict *v, const struct
     const struct store_process *receiver = r->receiver != r->first.process ? process_of(v, r->receiver) : NULL;
     const char *to = r->is_answer ? "a client of " : "";
     const enum diagnostic_need need = out->rows < 2 ? NEED_KEY : NEED_USEFUL;
-    struct repeat_row *row =
-        repeat_row_add(out, verdict_short_name(v, process_of(v, r->first.process)->node), need, r->count,
-                       "sent %s%s %s%zu byte%s", receiver ? "" : to,
-                       receiver ? verdict_short_name(v, receiver->node) : r->address, r->is_varied ? "" : "the same ",
-                       r->length, r->length == 1 ? "" : "s");
+    struct repeat_row *row = repeat_row_add(out, verdict_short_name(v, process_of(v, r->first.process)->node), need,
+                                            r->count, "sent %s%s %s%zu byte%s", receiver ? "" : to,
+                                            receiver ? verdict_short_name(v, receiver->node) : r->address,
+                                            r->is_varied ? "" : "the same ", r->length, r->length == 1 ? "" : "s");
     assert(row);
     row->at = r->first;
 }

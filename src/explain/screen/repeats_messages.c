@@ -228,7 +228,8 @@ void repeats_of_messages(struct repeats *out, const struct verdict *v)
 {
     if (!v->last_steps)
         return;
-    struct choice c = {v, {v->model, v->process, v->processes}, stall_span_find(v), verdict_has_stalled(v), .end = nodes_end(v)};
+    struct choice c = {
+        v, {v->model, v->process, v->processes}, stall_span_find(v), verdict_has_stalled(v), .end = nodes_end(v)};
     const struct raft_cluster *cluster = stalled_cluster(v);
     for (size_t i = 0; cluster && i < v->model->nodes; i++) {
         if (node_is_listed(v, i, cluster))

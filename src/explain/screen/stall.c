@@ -103,7 +103,8 @@ static void heading_make(struct diagnostic *d, const struct explanation *x, cons
     reason_duration_text(from > begin ? from - begin : 0, time);
     const int node = span->kind ? onset_node(v, span) : -1;
     if (node < 0) {
-        snprintf(d->since, sizeof d->since, "Since %s%s", time, span->kind ? "" : ", when the last new bytes were sent");
+        snprintf(d->since, sizeof d->since, "Since %s%s", time,
+                 span->kind ? "" : ", when the last new bytes were sent");
         return;
     }
     progress_words(&last_steps_of(v->last_steps, node)->progress, words, sizeof words);
@@ -127,7 +128,8 @@ const char *stall_headline(const struct verdict *v, const struct stall *s, char 
     const struct node_steps *leader = p->kind == STALL_MEMBER ? last_steps_of(v->last_steps, p->reign.leader) : NULL;
     const size_t used = strlen(out);
     if (leader && leader->state.snapshot > p->held)
-        snprintf(out + used, REASON_TEXT - used, " The leader has a snapshot up to %" PRIu64 ".", leader->state.snapshot);
+        snprintf(out + used, REASON_TEXT - used, " The leader has a snapshot up to %" PRIu64 ".",
+                 leader->state.snapshot);
     return out;
 }
 

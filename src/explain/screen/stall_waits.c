@@ -48,7 +48,8 @@ static void conduct_words(const struct hang *h, const struct waiter *w, const st
     const bool has_woken = waiter && waiter->since && w->since_time > waiter->since_time &&
                            w->since_time - waiter->since_time > (h->waits.time - waiter->since_time) / 2;
     const char *words = waiter_offers_send(w) ? " to send, in a select" : waiter_words(w);
-    if (w->kind == WAIT_RUNS && waiter_has_waited_long(w, h->waits.time) && waiter_duration_text(w, h->waits.time, span, sizeof span))
+    if (w->kind == WAIT_RUNS && waiter_has_waited_long(w, h->waits.time) &&
+        waiter_duration_text(w, h->waits.time, span, sizeof span))
         snprintf(out, size, "has run for %s without a system call", span);
     else if (w->kind == WAIT_RUNS)
         text_copy("is running", out, size);

@@ -51,8 +51,7 @@ void deadlock_members_describe(struct diagnostic *d, const struct explanation *x
         if (!link || (link->role != ROLE_HOLDS && link->role != ROLE_READS))
             continue;
         const struct replay_frame *place = wait_link_place(link);
-        diagnostic_place(d, place, waiter_excerpt(x, place), "%s %" PRIu64 " took its lock here%s",
-                         hang_noun(h), link->who, link->has_ended ? ", and ended" : "");
+        diagnostic_place(d, place, waiter_excerpt(x, place), "%s %" PRIu64 " took its lock here%s", hang_noun(h),
+                         link->who, link->has_ended ? ", and ended" : "");
     }
 }
-

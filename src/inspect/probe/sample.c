@@ -188,8 +188,8 @@ static void no_vote_report(struct action *a, const struct sample *now)
     *l->vote = 0;
 }
 
-/* A node that takes a candidate's role and keeps its term asks for pre-votes. To the rules it is a follower. A sample may
- * also come just before a node raises its term, so the fact stays only if the node never gets further. */
+/* A node that takes a candidate's role and keeps its term asks for pre-votes. To the rules it is a follower. A sample
+ * may also come just before a node raises its term, so the fact stays only if the node never gets further. */
 static void poll_report(struct action *a, const struct sample *now, bool has_new_term)
 {
     struct life *l = a->life;

@@ -113,8 +113,8 @@ static bool goroutines_inspect(struct inspection *in, struct store *s, struct dr
 
 /* ---- threads ---- */
 
-/* A thread has waited since its last event, or has computed since its last call. The simulator writes no time after a call that waited, so later events
- * have an earlier time than they should, until the program reads the clock. */
+/* A thread has waited since its last event, or has computed since its last call. The simulator writes no time after a
+ * call that waited, so later events have an earlier time than they should, until the program reads the clock. */
 static void times_read(struct inspection *in, struct store *s)
 {
     struct trace_event event;

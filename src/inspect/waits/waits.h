@@ -55,7 +55,7 @@ struct wait_link {
     uint64_t who; /* the number of a thread, or the id of a goroutine */
     enum wait_role role;
     bool has_ended;
-    struct replay_frame frame; /* where it did that; `object` is "" if that is not known */
+    struct replay_frame frame;  /* where it did that; `object` is "" if that is not known */
     struct replay_frame caller; /* the first frame outside the system's headers, if `frame` is in one */
 };
 

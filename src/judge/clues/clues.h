@@ -21,9 +21,9 @@ enum clue_section {
 
 struct clues {
     struct reasons section[CLUE_SECTIONS];
-    bool is_slow_headline;        /* The slow request failed the test. */
-    size_t leads;                 /* So many lines at the top of CLUE_SAID stand out. */
-    size_t hidden[CLUE_SECTIONS]; /* lines at the end of a section that a short report only counts */
+    bool is_slow_headline;                         /* The slow request failed the test. */
+    size_t leads;                                  /* So many lines at the top of CLUE_SAID stand out. */
+    size_t hidden[CLUE_SECTIONS];                  /* lines at the end of a section that a short report only counts */
     size_t templates_left_out, incidents_left_out; /* of a long run, to bound the memory */
 };
 

@@ -26,7 +26,7 @@
 
 #define SECOND 1000000000u
 #define TEARDOWN_MOST (3ull * SECOND) /* from the signal of a timeout to the end of the command */
-#define REPORT_MOST (SECOND / 20)    /* from the end of a wait to the report of its failure */
+#define REPORT_MOST (SECOND / 20)     /* from the end of a wait to the report of its failure */
 
 struct search {
     struct conclusion *c;
@@ -393,7 +393,8 @@ static bool is_unexplained(const struct search *s)
     return has_nodes && c->kind == CONCLUSION_CHECK && !cause_rule(c->model, true);
 }
 
-/* A signal from outside ended the command, such as that of a simulation's limit. Fingerprints take it for no timeout. */
+/* A signal from outside ended the command, such as that of a simulation's limit. Fingerprints take it for no timeout.
+ */
 static bool was_stopped(const struct conclusion *c)
 {
     const struct failure_ending *command = &c->failure.command;

@@ -211,7 +211,8 @@ static bool grant_ask(const struct inquiry *q)
 
     const uint32_t label = anchors_label(g, f, ANCHOR_SUCCESS, 0);
     const uint32_t load = value_source(g->graph, label, true), source = value_source(g->graph, label, false);
-    return !is_computed(&g->graph->op[source]) && load != source && field_ask(q, g, load) && q->answer->row->role == WHY_TURNED_AWAY;
+    return !is_computed(&g->graph->op[source]) && load != source && field_ask(q, g, load) &&
+           q->answer->row->role == WHY_TURNED_AWAY;
 }
 
 /* The leader's next index is the field from which the request has its index, and which is older than the last refusal.
@@ -283,7 +284,8 @@ static bool origin_ask(const struct inquiry *q, const char *field)
 static bool question_ask(const struct inquiry *q, const struct stall_question *question)
 {
     struct why_answer *a = q->answer;
-    const struct fact_anchor *last = question->asking == ASK_RETRY ? message_find(q, RAFT_FACT_SENT, q->request, NULL) : NULL;
+    const struct fact_anchor *last =
+        question->asking == ASK_RETRY ? message_find(q, RAFT_FACT_SENT, q->request, NULL) : NULL;
     if (last && !last->value[ANCHOR_INDEX] && !last->value[ANCHOR_LOG]) /* The leader sends only heartbeats. */
         return question_ask(q, &(struct stall_question){.asking = ASK_REQUEST, .word = "entries"});
     switch (question->asking) {

@@ -343,7 +343,7 @@ static void add_member(const struct stall_inquiry *q, const struct stall_member 
     const char *leader = stall_name(q, p->reign.leader);
     const uint64_t duration = p->to - p->from;
     const uint64_t held = p->reign.spoke ? p->held : MAX(p->held, state->last.index); /* Only messages show an ack. */
-    if (!p->index && !p->reign.spoke) { /* no commit is visible */
+    if (!p->index && !p->reign.spoke) {                                               /* no commit is visible */
         stall_add_headline(q, REASON_BEHIND_UNSEEN, .node = m->name, .duration = duration, .peer = leader,
                            .index = p->reign.wanted, .term = p->reign.term);
         return;

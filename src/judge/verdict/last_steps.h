@@ -46,14 +46,14 @@ struct node_steps {
     struct folded_step kept[RANKS][LAST_STEPS_PER_RANK];
     struct step_state state;
     struct step_progress progress; /* the latest */
-    struct step_at end;         /* of its last step */
-    uint64_t appended, applied; /* the order of the last step that moved its log's end, and its applied index */
-    uint64_t appended_time;     /* ns */
-    uint64_t first;             /* the order of its first step */
-    uint64_t sent;              /* the order of its last step that sent anything */
-    uint64_t refusals;          /* of AppendEntries, since it last accepted one that is about the log */
-    struct raft_step received;  /* its last step with a message of another node */
-    struct raft_step origin;    /* the step that sent that message; `at.process` is 0 if it is not known */
+    struct step_at end;            /* of its last step */
+    uint64_t appended, applied;    /* the order of the last step that moved its log's end, and its applied index */
+    uint64_t appended_time;        /* ns */
+    uint64_t first;                /* the order of its first step */
+    uint64_t sent;                 /* the order of its last step that sent anything */
+    uint64_t refusals;             /* of AppendEntries, since it last accepted one that is about the log */
+    struct raft_step received;     /* its last step with a message of another node */
+    struct raft_step origin;       /* the step that sent that message; `at.process` is 0 if it is not known */
     struct follower_progress *follower;
     size_t followers;
     struct last_exchanges exchanges;
