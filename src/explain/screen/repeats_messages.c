@@ -18,7 +18,7 @@ struct pair {
     const struct last_exchange *exchange;
     enum exchange_state state;
     enum diagnostic_need need;
-    bool is_shown;
+    bool has_ceased, is_shown;
 };
 
 struct choice {
@@ -39,10 +39,10 @@ static const struct exchange_series *series_of(const struct pair *p)
 }
 
 /* The node has missed several of its usual intervals. */
-static bool has_ceased(const struct choice *c, const struct pair *p)
+static bool has_ceased(const struct choice *c, const struct last_exchange *x)
 {
-    const struct exchange_series *sent = &p->exchange->sent;
-    const uint64_t last = p->exchange->request.at.time;
+    const struct exchange_series *sent = &x->sent;
+    const uint64_t last = x->request.at.time;
     const uint64_t interval = sent->count > 1 ? (last - MIN(sent->first.time, last)) / (sent->count - 1) : 0;
     return last + MAX(STALL_SHORTEST, EXCHANGE_TRIES * interval) <= c->end;
 }
@@ -61,10 +61,14 @@ static bool is_last_before_silence(const struct choice *c, const struct node_ste
 static bool need_find(const struct choice *c, struct pair *p)
 {
     const bool is_with_member = c->span.member >= 0 && (p->node == c->span.member || p->peer == c->span.member);
+    if (p->exchange->request.type == RAFT_OTHER) {
+        p->need = is_with_member ? NEED_KEY : NEED_USEFUL;
+        return c->has_stalled && series_of(p)->count >= STALL_ROUNDS && !p->has_ceased;
+    }
     if (p->state == EXCHANGE_WORKS && !is_with_member) {
         p->need = NEED_USEFUL;
         const bool is_heartbeat = last_exchange_is_heartbeat(p->exchange) && series_of(p)->count >= STALL_ROUNDS;
-        return c->has_stalled && c->span.member < 0 && is_heartbeat && !has_ceased(c, p);
+        return c->has_stalled && c->span.member < 0 && is_heartbeat && !p->has_ceased;
     }
 
     const bool is_beside_member = c->span.member >= 0 && !is_with_member;
@@ -72,7 +76,7 @@ static bool need_find(const struct choice *c, struct pair *p)
     const bool is_peer_down = peer && node_is_down(c->v, peer); /* The table says so. */
     p->need = is_beside_member || is_peer_down ? NEED_USEFUL : NEED_KEY;
     const bool is_routine = p->state == EXCHANGE_WORKS && p->exchange->request.type != RAFT_INSTALL_SNAPSHOT;
-    if (p->need == NEED_KEY && is_routine && has_ceased(c, p))
+    if (p->need == NEED_KEY && is_routine && p->has_ceased)
         p->need = NEED_USEFUL;
     return true;
 }
@@ -101,25 +105,32 @@ static void pairs_add(struct choice *c, int node)
         if (p.state == EXCHANGE_WORKS && is_last_before_silence(c, n, x))
             p.state = EXCHANGE_ABANDONED;
         const bool is_removed = n->members && !members_lists(n->members, x->request.peer);
-        const bool is_over = (is_removed && p.state == EXCHANGE_ABANDONED) || has_led_to_vote(n, x);
+        const bool is_over = (is_removed && p.state == EXCHANGE_ABANDONED && (x->reply.success || !x->reply.type)) ||
+                             has_led_to_vote(n, x);
+        p.has_ceased = has_ceased(c, x);
         if (!is_over && need_find(c, &p))
             *ARRAY_ADD(c->pair, c->pairs) = p;
     }
 }
 
-/* A request that is granted and still repeats is stranger than one that is refused. */
+/* Lower comes first. A request that is granted and still repeats is stranger than one that is refused. */
+static int order_of(const struct pair *p)
+{
+    enum { GRANTED_IN_VAIN, GOES_ON, HAS_CEASED, WORKS };
+    if (p->state == EXCHANGE_WORKS && p->exchange->request.type != RAFT_OTHER)
+        return WORKS;
+    if (p->has_ceased)
+        return HAS_CEASED;
+    return p->state == EXCHANGE_REPEATS && p->exchange->reply.success ? GRANTED_IN_VAIN : GOES_ON;
+}
+
 static int most_telling_first(const void *a, const void *b)
 {
     const struct pair *x = a, *y = b;
-    const bool is_granted[] = {x->state == EXCHANGE_REPEATS && x->exchange->reply.success,
-                               y->state == EXCHANGE_REPEATS && y->exchange->reply.success};
-    const bool works[] = {x->state == EXCHANGE_WORKS, y->state == EXCHANGE_WORKS};
     if (x->need != y->need)
         return x->need < y->need ? 1 : -1;
-    if (works[0] != works[1])
-        return works[0] ? 1 : -1;
-    if (is_granted[0] != is_granted[1])
-        return is_granted[0] ? -1 : 1;
+    if (order_of(x) != order_of(y))
+        return order_of(x) - order_of(y);
     if (x->node != y->node)
         return x->node - y->node;
     return x->exchange < y->exchange ? -1 : 1;
@@ -184,7 +195,7 @@ static void request_put(const struct choice *c, const struct pair *p, FILE *out)
     const struct exchange_series *series = series_of(p);
     const bool is_varied = x->is_varied && series->count > 1;
     fprintf(out, " %s%s", is_varied ? "requests such as " : "", step_message_text(&x->request, text));
-    if (p->state == EXCHANGE_ABANDONED || has_ceased(c, p))
+    if (p->state == EXCHANGE_ABANDONED || p->has_ceased)
         fprintf(out, ", last %s ago", reason_duration_text(c->end - MIN(x->request.at.time, c->end), span));
     else if (series->count > 1 && series->first.time + STALL_SHORTEST / 2 < c->span.from)
         fprintf(out, " for %s", reason_duration_text(c->end - series->first.time, span));
@@ -217,9 +228,10 @@ static void pair_describe(struct repeats *out, const struct choice *c, struct pa
     assert(peers && out->rows + 2 <= REPEAT_ROWS);
     const char *name = step_node_name(&c->names, p->node);
     repeat_row_add(out, name, p->need, series_of(p)->count, "sent %s", request)->at = event_of(series_of(p));
-    struct repeat_row *row = repeat_row_add(out, "", p->need, 1, "%s", replies);
-    if (peers == 1 && p->state == EXCHANGE_REPEATS)
-        row->at = event_of(p->exchange->reply.success ? &p->exchange->accepted : &p->exchange->refused);
+    const struct last_exchange *x = p->exchange;
+    struct repeat_row *row = x->request.type == RAFT_OTHER ? NULL : repeat_row_add(out, "", p->need, 1, "%s", replies);
+    if (row && peers == 1 && p->state == EXCHANGE_REPEATS)
+        row->at = event_of(x->reply.success ? &x->accepted : &x->refused);
     free(request);
     free(replies);
 }
@@ -238,7 +250,7 @@ void repeats_of_messages(struct repeats *out, const struct verdict *v)
     if (c.pairs)
         qsort(c.pair, c.pairs, sizeof *c.pair, most_telling_first);
     for (struct pair *p = c.pair; p < c.pair + c.pairs; p++) {
-        if (!p->is_shown && out->rows < REPEAT_ROWS)
+        if (!p->is_shown && out->rows + 2 <= REPEAT_ROWS)
             pair_describe(out, &c, p);
         out->left_out += !p->is_shown;
     }

@@ -146,7 +146,7 @@ static void behind_describe(struct diagnostic *d, const struct verdict *v, int m
                         step_state_text(ahead, text));
 }
 
-/* Nothing links the stall to the failure, so its reasons are only possible causes. */
+/* Nothing links the stall to the failure, so the test keeps the title. The reasons are facts all the same. */
 static void unlinked_describe(struct diagnostic *d, const struct verdict *v, const struct stall *s)
 {
     char headline[REASON_TEXT];
@@ -156,7 +156,7 @@ static void unlinked_describe(struct diagnostic *d, const struct verdict *v, con
     for (struct reason_line line = {0}; reasons_next_line(&renamed, &line);) {
         const struct reason *r = &renamed.item[line.first];
         if (!reason_is_context(r) && !reason_is_lawful(r))
-            diagnostic_note(d, NOTE_POSSIBLE, "%s", line.text);
+            diagnostic_note(d, NOTE_EVIDENCE, "%s", line.text);
     }
     reasons_fini(&renamed);
 }
@@ -175,7 +175,7 @@ void diagnostic_add_repeats(struct diagnostic *d, const struct explanation *x)
     const struct repeats *all = x->repeats;
     for (size_t i = 0; all && i < all->rows; i++) {
         const struct repeat_row *row = &all->row[i];
-        const bool is_first = i < 2 && row->need == NEED_KEY && *d->since;
+        const bool is_first = (i == 0 || (i == 1 && !*row->name)) && row->need == NEED_KEY && *d->since;
         struct diagnostic_fact *f =
             diagnostic_fact(d, FACT_PROGRESS, is_first ? NEED_LAST : row->need, row->name, "%s", row->text);
         f->count = row->count;

@@ -97,7 +97,7 @@ static enum stalled_rank rank_of(const struct hangs *all, const struct hang *h, 
     if (lasts && waits_for_partner(w))
         return STALLED_BLOCKED;
     const bool is_stopped = h->is_awaited && all->is_stopped;
-    const bool has_hung = lasts && (h->is_awaited || (h->is_stuck && began_with_stall(all, h, w)));
+    const bool has_hung = lasts && (h->is_awaited || (h->is_stuck && began_with_stall(all, h, w) && !is_usual(all, w)));
     if ((is_stopped || has_hung) && is_principal(h, w))
         return STALLED_PRINCIPAL;
     if (!all->is_stall)

@@ -157,7 +157,8 @@ void last_exchanges_see(struct last_exchanges *all, const struct raft_step *step
     const bool leads = step->after.role == RAFT_VIEW_IS_LEADER;
     for (const struct step_message *m = step->sent; m < step->sent + step->sents; m++) {
         const bool fits_role = leads != (m->type == RAFT_REQUEST_VOTE); /* A request may have waited in a queue. */
-        if (is_request(m) && *m->peer && fits_role)
+        const bool is_extension = m->type == RAFT_OTHER && !step_is_answer(&step->received, m->type, m->term, m->peer);
+        if (*m->peer && ((is_request(m) && fits_role) || is_extension))
             request_see(all, m);
     }
 }
@@ -179,7 +180,7 @@ enum exchange_state last_exchange_state(const struct last_exchange *x, uint64_t 
     assert(x->sent.count >= x->accepted.count + x->refused.count);
     const bool is_vote = x->request.type == RAFT_REQUEST_VOTE;
     const bool is_outdated = !is_vote && appended > x->request.at.order && x->heard > x->request.at.order;
-    if (is_outdated)
+    if (is_outdated || x->request.type == RAFT_OTHER)
         return EXCHANGE_WORKS;
     if (has_lasted(&x->unanswered, time))
         return EXCHANGE_UNANSWERED;

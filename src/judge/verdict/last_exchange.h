@@ -1,5 +1,6 @@
 /* What a node keeps asking of each peer, and what the peer does about it. Requests of one shape fold, as in `drd log`,
- * until the peer's log moves or the node's role changes. */
+ * until the peer's log moves or the node's role changes. A message that is not in the Raft paper, such as a request to
+ * join, is only counted: DRD does not know its reply. */
 #ifndef DRD_VERDICT_LAST_EXCHANGE_H
 #define DRD_VERDICT_LAST_EXCHANGE_H
 

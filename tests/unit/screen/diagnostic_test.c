@@ -34,7 +34,8 @@ static void assert_fits(const char *text)
 static void the_parts_have_a_fixed_order(void **state)
 {
     (void)state;
-    d = (struct diagnostic){.class = RAFT_T04, .command = {{"stop at the vote", "drd replay a1"}}, .commands = 1};
+    d = (struct diagnostic){
+        .class = RAFT_T04, .command = {{"stop at the vote", .text = "drd replay a1"}}, .commands = 1};
     diagnostic_title(&d, CLAIM_PROVED, "n1 voted for n2");
     diagnostic_note(&d, NOTE_DETAIL, "a detail");
     diagnostic_note(&d, NOTE_EVIDENCE, "5 of 5 reruns passed");
@@ -146,7 +147,8 @@ static void any_screen_fits_and_keeps_its_first_place(void **state)
     char text[3][DIAGNOSTIC_TEXT];
     for (unsigned round = 1; round <= 200; round++) {
         unsigned seed = round;
-        d = (struct diagnostic){.command = {{"stop", "drd replay a1"}, {"then", "drd verify a1"}}, .commands = 2};
+        d = (struct diagnostic){.command = {{"stop", .text = "drd replay a1"}, {"then", .text = "drd verify a1"}},
+                                .commands = 2};
         diagnostic_title(&d, CLAIM_SEEN, "%s", random_text(&seed, text[0], DIAGNOSTIC_TEXT));
         diagnostic_note(&d, NOTE_HARM, "the harm");
         for (unsigned i = 0; i < round % 6; i++)

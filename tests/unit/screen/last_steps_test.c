@@ -145,6 +145,19 @@ static void a_request_that_is_accepted_again_and_again_is_shown(void **state)
     assert_shows("s0 sent s2 empty AppendEntries after 1 (term 1) (30 times)\n s2 accepted all (ack of 1)\n");
 }
 
+static void a_message_beside_the_paper_is_counted_without_a_reply(void **state)
+{
+    (void)state;
+    struct raft_message join = {.type = RAFT_OTHER, .name = "sync_log", .from = "s0", .to = "s2"};
+    for (int i = 0; i < LAST_STEPS_CHANCES; i++)
+        facts_sent(&f, 0, 2, 1, 1, 1, ENTRIES({1, "b"}), 1);
+    for (int i = 0; i < 30; i++)
+        facts_tell(&f, 0, &(struct raft_fact){.kind = RAFT_FACT_SENT, .message = &join});
+    draw();
+    assert_shows("s0 sent s2 sync_log (30 times)\n");
+    assert_null(strstr(screen, "(30 times)\n no reply"));
+}
+
 static void a_refusal_that_the_leader_ignores_is_shown(void **state)
 {
     (void)state;
@@ -297,6 +310,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(refusals_fold_and_outlast_heartbeats),
         TEST(a_request_that_is_accepted_again_and_again_is_shown),
+        TEST(a_message_beside_the_paper_is_counted_without_a_reply),
         TEST(a_refusal_that_the_leader_ignores_is_shown),
         TEST(a_silent_follower_is_shown),
         TEST(a_repaired_follower_and_a_message_on_its_way_are_not),
