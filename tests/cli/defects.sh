@@ -39,7 +39,7 @@ if command -v go >/dev/null; then
     go_tests queue.test crash TestClosed TestBackground TestProse
     go_tests queue.test hang TestBlocked TestRelock
     "$drd" explain TestBlocked.drd >out 2>err || true
-    grep -m 1 '| ^' out | grep -q 'it runs the test' || wrong "the first screen does not begin at the test's wait"
+    grep -m 1 'has waited' out | grep -q 'the test has waited' || wrong "the first screen does not begin at the test's wait"
     go_tests queue.test none TestNilReceiver TestBadIndex TestCallback TestHarness TestAfterCheck TestLateLog \
         TestDeadline TestOwnWait TestPolls TestKeepsLock TestBlockedInCleanup TestBlockedByMock
     if go test -race -c -o race.test 2>/dev/null; then

@@ -1,6 +1,7 @@
 /* The waits of a stall as rows of the first screen, each with the thread that it waits for. */
 #include <assert.h>
 #include <inttypes.h>
+#include <string.h>
 
 #include "account/account.h"
 #include "account/exit_groups.h"
@@ -64,7 +65,12 @@ static void conduct_words(const struct hang *h, const struct waiter *w, const st
 static void stack_add(struct listing *l, struct diagnostic_fact *f, const struct waiter *w)
 {
     const size_t first = frames_skip_system(w->frame, w->frames);
-    diagnostic_fact_place(f, w->frame + first, w->frames - first);
+    struct replay_frame called[1 + WAIT_CALLERS] = {w->frame[first]};
+    memcpy(called + 1, w->caller, sizeof w->caller);
+    if (w->callers && replay_frame_is_library(called))
+        diagnostic_fact_place(f, called, 1 + w->callers);
+    else
+        diagnostic_fact_place(f, w->frame + first, w->frames - first);
     assert(l->showns < DIAGNOSTIC_WAITS);
     l->shown[l->showns++] = w;
 }

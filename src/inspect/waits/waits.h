@@ -7,6 +7,7 @@
 #include "replay/frames.h"
 
 #define WAIT_FRAMES 4
+#define WAIT_CALLERS 2
 #define WAIT_LINKS 6
 #define WATCHES_MOST 12
 
@@ -73,6 +74,8 @@ struct waiter {
     bool is_at_most;     /* Time may have passed after `since_time`, before the wait began. */
     struct replay_frame frame[WAIT_FRAMES]; /* from the first one that is the program's own */
     size_t frames;
+    struct replay_frame caller[WAIT_CALLERS]; /* from the project's first frame on, if frame[0] is a library's */
+    size_t callers;
     struct wait_link link[WAIT_LINKS];
     size_t links;
     enum { TEST_NONE, TEST_RUNS, TEST_AWAITS_OTHERS } test; /* in Go; these numbers are stored too */

@@ -54,6 +54,9 @@ static void waiter_write(struct json_writer *j, const struct waiter *w)
         jw_end(j);
     }
     waits_frames_write(j, w->frame, w->frames);
+    jw_put_object(j, "callers");
+    waits_frames_write(j, w->caller, w->callers);
+    jw_end(j);
     jw_put_array(j, "links");
     for (size_t i = 0; i < w->links; i++) {
         jw_object(j);
@@ -142,6 +145,7 @@ static void waiter_read(struct waiter *w, const json_t *object)
     frame_read(&w->started, json_object_get(object, "started"));
     w->unit = (enum wait_unit)(jr_wide_uint(object, "unit") % WAIT_UNITS);
     w->frames = waits_frames_read(object, w->frame, WAIT_FRAMES);
+    w->callers = waits_frames_read(json_object_get(object, "callers"), w->caller, WAIT_CALLERS);
     const json_t *links = json_object_get(object, "links");
     for (size_t i = 0; i < WAIT_LINKS && i < json_array_size(links); i++) {
         const json_t *link = json_array_get(links, i);

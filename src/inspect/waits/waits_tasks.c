@@ -46,26 +46,24 @@ struct watch *task_watch(struct inspection *in, struct wait_task *t, enum watch_
     return &in->watch[i];
 }
 
-static bool has_project_frame(const struct stack_frame *frame, size_t frames)
-{
-    for (size_t i = 0; i < frames; i++) {
-        if (stack_frame_is_own(&frame[i]) && frame[i].owner == CODE_PROJECT && frame[i].frame.line)
-            return true;
-    }
-    return false;
-}
-
-/* A wait deep inside a library would leave no room for the project's frames, so only the innermost one is kept. */
 size_t frames_own(const struct stack_frame *frame, size_t frames, struct replay_frame *out, size_t most)
 {
     size_t found = 0;
-    for (size_t i = 0; i < frames && found < most; i++) {
-        const bool is_between = found && frame[i].owner != CODE_PROJECT && !has_project_frame(frame, i) &&
-                                has_project_frame(frame + i, frames - i);
-        if (stack_frame_is_own(&frame[i]) && !is_between)
+    for (size_t i = 0; i < frames && found < most; i++)
+        if (stack_frame_is_own(&frame[i]))
             out[found++] = frame[i].frame;
-    }
     return found;
+}
+
+/* A wait deep inside a library leaves no room for the project's frames, so those are kept apart. */
+static void stack_keep(struct waiter *w, const struct stack_frame *frame, size_t frames)
+{
+    w->frames = frames_own(frame, frames, w->frame, WAIT_FRAMES);
+    size_t first = 0;
+    while (first < frames && !(frame[first].owner == CODE_PROJECT && frame[first].frame.line))
+        first++;
+    const bool is_in_library = frames_own(frame, first, w->caller, 1) > 0;
+    w->callers = is_in_library ? frames_own(frame + first, frames - first, w->caller, WAIT_CALLERS) : 0;
 }
 
 /* ---- threads ---- */
@@ -191,11 +189,11 @@ void tasks_read_threads(struct inspection *in)
                                                                    strstr(frame[k].frame.function, "std::sys::"));
         if (thread[i].call == SYS_futex)
             futex_read(in, t, &thread[i], thread_function(frame, frames));
-        t->waiter.frames = frames_own(frame, frames, t->waiter.frame, WAIT_FRAMES);
+        stack_keep(&t->waiter, frame, frames);
 
         frames = unwinder_python(in->unwinder, memory, thread[i].registers.thread_pointer, &frame);
         if (frames)
-            t->waiter.frames = frames_own(frame, frames, t->waiter.frame, WAIT_FRAMES);
+            stack_keep(&t->waiter, frame, frames);
         t->is_own = t->waiter.frames > 0;
 
         bool is_private = thread[i].argument[1] & FUTEX_PRIVATE_FLAG || t->waiter.kind == WAIT_JOIN;
@@ -303,7 +301,7 @@ void tasks_read_goroutines(struct inspection *in, const struct goroutine *g, siz
 
         const struct stack_frame *frame;
         size_t frames = unwinder_name(in->unwinder, &t->trace, &frame);
-        t->waiter.frames = frames_own(frame, frames, t->waiter.frame, WAIT_FRAMES);
+        stack_keep(&t->waiter, frame, frames);
         t->is_own = t->waiter.frames > 0;
         for (size_t k = 0; k < frames; k++)
             if (!strcmp(frame[k].frame.function, "testing.tRunner"))

@@ -103,7 +103,7 @@ static enum stalled_rank rank_of(const struct hangs *all, const struct hang *h, 
     if (!all->is_stall)
         return STALLED_NOT;
 
-    const bool is_own = !replay_frame_is_library(&w->frame[waiter_own_frame(w)]);
+    const bool is_own = w->callers || !replay_frame_is_library(&w->frame[waiter_own_frame(w)]);
     if (w->kind == WAIT_RUNS) /* It may be in an endless loop. */
         return is_own && (is_stopped || (lasts && w->since)) ? STALLED_SINCE : STALLED_NOT;
     if (!lasts || !began_with_stall(all, h, w))
