@@ -52,5 +52,5 @@ expect 124 "$drd" record --timeout 1s -- ./t -test.run HandOver
 touch quick
 diagnose
 says "^FAULTS     Fails when a thread is delayed"
-says "--> $(at waits)"
+says "the test has waited .* $(at waits), in TestHandOver"
 leave

@@ -75,7 +75,8 @@ static int most_frequent_first(const void *a, const void *b)
 static void repeats_of_bytes(struct repeats *out, const struct verdict *v, struct store *store)
 {
     const struct stall_span span = stall_span_find(v);
-    const uint64_t to = span.kind ? span.to : v->hangs->time;
+    const uint64_t failure = v->hangs ? v->hangs->time : v->moment.at.time;
+    const uint64_t to = span.kind ? span.to : failure;
     struct flow_repeats all = flow_repeats_read(store, span.kind ? span.from : 0, to);
     qsort(all.item, all.count, sizeof *all.item, most_frequent_first);
     const struct store_process *member = span.member >= 0 ? stuck_process(v) : NULL;

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "screen/parts.h"
@@ -16,6 +17,7 @@
 struct pair {
     int node, peer; /* `peer` may be -1 */
     const struct last_exchange *exchange;
+    const char *peer_name;
     enum exchange_state state;
     enum diagnostic_need need;
     bool has_ceased, is_shown;
@@ -107,6 +109,7 @@ static void pairs_add(struct choice *c, int node)
         const bool is_removed = n->members && !members_lists(n->members, x->request.peer);
         const bool is_over = (is_removed && p.state == EXCHANGE_ABANDONED && (x->reply.success || !x->reply.type)) ||
                              has_led_to_vote(n, x);
+        p.peer_name = step_id_name(&c->names, node, x->request.peer);
         p.has_ceased = has_ceased(c, x);
         if (!is_over && need_find(c, &p))
             *ARRAY_ADD(c->pair, c->pairs) = p;
@@ -133,15 +136,10 @@ static int most_telling_first(const void *a, const void *b)
         return order_of(x) - order_of(y);
     if (x->node != y->node)
         return x->node - y->node;
-    return x->exchange < y->exchange ? -1 : 1;
+    return strverscmp(x->peer_name, y->peer_name) ?: (x->exchange < y->exchange ? -1 : 1);
 }
 
 /* ---- words ---- */
-
-static const char *peer_name(const struct choice *c, const struct pair *p)
-{
-    return step_id_name(&c->names, p->node, p->exchange->request.peer);
-}
 
 /* The same request to several peers shares its rows. */
 static bool shares_row(const struct pair *p, const struct pair *other)
@@ -161,12 +159,12 @@ static void tally_put(const char *verb, uint64_t count, uint64_t sent, FILE *out
         fprintf(out, " %s %s", verb, text_count(count, text, sizeof text));
 }
 
-static void replies_put(const struct choice *c, const struct pair *p, FILE *out)
+static void replies_put(const struct pair *p, FILE *out)
 {
     const struct last_exchange *x = p->exchange;
     const bool is_vote = x->request.type == RAFT_REQUEST_VOTE;
     if (p->state == EXCHANGE_UNANSWERED || !(x->accepted.count + x->refused.count)) {
-        fprintf(out, x->reads ? "%s" : "no reply of %s was seen", peer_name(c, p));
+        fprintf(out, x->reads ? "%s" : "no reply of %s was seen", p->peer_name);
         if (x->reads) {
             tally_put("read", MIN(x->reads, series_of(p)->count), series_of(p)->count, out);
             fputs(", and no reply was seen", out);
@@ -174,7 +172,7 @@ static void replies_put(const struct choice *c, const struct pair *p, FILE *out)
         return;
     }
 
-    fputs(peer_name(c, p), out);
+    fputs(p->peer_name, out);
     if (x->accepted.count)
         tally_put(is_vote ? "granted" : "accepted", x->accepted.count, x->sent.count, out);
     if (x->refused.count)
@@ -217,9 +215,9 @@ static void pair_describe(struct repeats *out, const struct choice *c, struct pa
         if (!shares_row(p, other))
             continue;
         other->is_shown = true;
-        fprintf(asked, "%s%s", peers ? ", " : "", peer_name(c, other));
+        fprintf(asked, "%s%s", peers ? ", " : "", other->peer_name);
         fputs(peers++ ? "; " : "", answered);
-        replies_put(c, other, answered);
+        replies_put(other, answered);
     }
     request_put(c, p, asked);
     fclose(asked);
