@@ -21,13 +21,13 @@ explained() {
 
 for kind in lock monitor; do
     explained $kind
-    grep -q 'thread "main" held a lock for which "worker" waited' out || wrong "$kind: $(cat out)"
+    says 'thread "worker" waits for a mutex .* its holder, thread "main", is running +HeldLock.java:27'
 done
 explained idle
-! grep -q 'held a lock' out || wrong "nobody holds a semaphore: $(cat out)"
+! grep -q 'its holder' out || wrong "nobody holds a semaphore: $(cat out)"
 
 # The dump is an event, and an old plan must give the same events.
 echo 'simulator 1' >old.plan
 explained lock --plan old.plan
-! grep -q 'held a lock' out || wrong "an old plan got a dump"
+! grep -q 'its holder' out || wrong "an old plan got a dump"
 leave

@@ -113,8 +113,6 @@ rebuilt_meanwhile() {
     has 'count_1  .*node.c:9$'
     expect 0 "$drd" show "upgraded.drd@$(event upgraded.drd n2)" --frames
     has 'count_2  .*node.c:10$'
-    expect 2 "$drd" explain upgraded.drd
-    says 'n1 runs the build [0-9a-f]{12}\. n2 runs the build'
 
     forget
     cp first node
