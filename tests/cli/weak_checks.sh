@@ -52,5 +52,6 @@ expect 124 "$drd" record --timeout 1s -- ./t -test.run HandOver
 touch quick
 diagnose
 says "^FAULTS     Fails when a thread is delayed"
-says "the test has waited .* $(at waits), in TestHandOver"
+says "the test has waited .* to receive from a channel"
+says "^ *$(at waits), in TestHandOver"
 leave
