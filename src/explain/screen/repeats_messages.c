@@ -97,6 +97,7 @@ static bool has_led_to_vote(const struct node_steps *n, const struct last_exchan
 static void pairs_add(struct choice *c, int node)
 {
     const struct node_steps *n = last_steps_of(c->v->last_steps, node);
+    assert(node >= 0 && n);
     if (node_is_down(c->v, n) && n->end.time + STALL_SHORTEST <= c->end)
         return;
 

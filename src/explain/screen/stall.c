@@ -1,5 +1,6 @@
 /* The facts about a run that stopped making progress: when progress ended, and what each party has done since. A party
  * either repeats itself or waits. */
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -135,6 +136,7 @@ const char *stall_headline(const struct verdict *v, const struct stall *s, char 
 
 static void behind_describe(struct diagnostic *d, const struct verdict *v, int member)
 {
+    assert(member >= 0 && last_steps_of(v->last_steps, member));
     const struct step_names names = {.model = v->model};
     const int leader = last_steps_leader(v->last_steps, member);
     const struct step_state *own = &last_steps_of(v->last_steps, member)->state;
