@@ -146,6 +146,11 @@ for how in record simulate; do
     lacks 'neither DRD'
     scene "outside-$how" 0 'DRD_NODE=n1 ./node kill & : >go; wait; timeout -s KILL 0.1 sleep 5; exit 0' $how
     is crash
+    scene "before-$how" 0 'timeout -s KILL 2 sh -c ": >go; DRD_NODE=n1 ./node kill; sleep 9"; exit 0' $how
+    is crash
+    title '^error: n1 was killed by SIGKILL'
+    scene "alone-$how" 0 'DRD_NODE=n1 setsid sh -c "kill -9 0"; exit 0' $how
+    is crash
 done
 echo 4:8571e7-SIGKILL >group.txt # Earlier releases took such a run for a crash of the node.
 expect 0 "$drd" triage --known group.txt group-record.drd

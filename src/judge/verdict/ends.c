@@ -40,7 +40,8 @@ static bool counts(const struct failure_endings *n, const struct store_process *
 static bool asked(const struct failure_endings *n, size_t which)
 {
     const int status = n->status[which];
-    const bool is_in_killed_group = n->conduct && n->conduct[which].death.is_in_killed_group;
+    const struct death *d = n->conduct ? &n->conduct[which].death : NULL;
+    const bool is_in_killed_group = d && d->is_in_killed_group && !d->is_unplanned;
     const uint64_t sent = n->sent[which] | (is_in_killed_group ? bit(SIGKILL) : 0);
     if (WIFSIGNALED(status))
         return (sent & bit(WTERMSIG(status))) != 0;

@@ -77,15 +77,42 @@ static bool descends_from(const struct endings *n, const struct store_process *p
     return p != NULL;
 }
 
-/* The run shows a group only if the sender has made it. A server that kills its own group has crashed. */
+static bool has_child(const struct endings *n, const struct store_process *parent)
+{
+    for (const struct store_process *p = parent + 1; p < n->process + n->count; p++) {
+        if (p->parent == parent->number)
+            return true;
+    }
+    return false;
+}
+
+/* The run shows a group only if the sender has made it. A node that kills its own group has crashed, unless it only
+ * wraps other processes. */
 void deaths_see_group_kill(const struct endings *n, size_t sender)
 {
-    const struct death *own = &n->conduct[sender].death;
-    for (size_t i = 0; i < n->count && !own->listens; i++) {
+    struct death *own = &n->conduct[sender].death;
+    if (own->listens || (deaths_is_server(n, sender) && !has_child(n, &n->process[sender])))
+        return;
+
+    own->has_killed_group = true;
+    for (size_t i = 0; i < n->count; i++) {
         const struct store_process *p = &n->process[i];
         const bool may_be_member = !own->leads_group || descends_from(n, p, &n->process[sender]);
         n->conduct[i].death.is_in_killed_group |= may_be_member && p->host == n->process[sender].host;
     }
+}
+
+static bool is_killed_with_group(const struct endings *n, size_t which)
+{
+    assert(which < n->count);
+    const struct death *d = &n->conduct[which].death;
+    if (!d->is_in_killed_group || d->has_killed_group || !d->reaper)
+        return d->is_in_killed_group;
+
+    /* A process that was reaped by a victim of that signal had died before it. */
+    const size_t reaper = (size_t)(d->reaper - n->process);
+    const bool has_survived = n->status[reaper] != SIGKILL && n->status[reaper] != -1;
+    return has_survived || !n->conduct[reaper].death.is_in_killed_group;
 }
 
 /* ---- signals ---- */
@@ -229,7 +256,7 @@ void deaths_classify(const struct endings *n, struct store *s, struct failure *f
         const int status = n->status[i];
         const bool is_ambiguous = status != -1 && WIFSIGNALED(status) && !trace_is_crash(status);
         d->is_unsent = is_ambiguous && WTERMSIG(status) < NSIG && is_unsent(n, i, &f->command, is_simulated);
-        const bool has_died_with_group = d->is_in_killed_group && status == SIGKILL;
+        const bool has_died_with_group = status == SIGKILL && is_killed_with_group(n, i);
         d->is_unplanned = d->is_unsent && !has_died_with_group && !is_failpoint(n, i);
         if (n->process[i].is_unwaited && !d->reaper && status > 0 && !(has_died_with_group && d->is_unsent))
             unwaited_classify(n, i, &f->command);

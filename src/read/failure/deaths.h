@@ -23,6 +23,7 @@ struct death {
     bool listens, has_accepted;
     bool leads_group;        /* It has made a process group of its own. */
     bool is_in_killed_group; /* A member sent SIGKILL to the whole group, as timeout(1) does, and died in that call. */
+    bool has_killed_group;   /* It was that member. */
     bool is_unsent;          /* It died of a signal that neither DRD nor a finished call of the test sent. */
     bool is_unplanned;       /* That death counts as a crash. */
     bool is_uncaught;        /* It exited after a panic or an uncaught exception. */
