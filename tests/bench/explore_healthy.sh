@@ -14,13 +14,13 @@ mkdir -p "$kept"
 kept=$(cd "$kept" && pwd)
 printf '%s\n' 'from 1s' 'until 4s' 'every 600ms' >"$scratch/model"
 disturbance=--model=$scratch/model
-[ -z "${HOLDS:-}" ] || disturbance=--holds=$HOLDS
+[ -z "${HOLDS:-}" ] || disturbance=--chaos=$HOLDS
 
 # explore LIBRARY: a failure that it finds is judged below, with all other runs.
 explore() {
     mkdir "$scratch/$1"
     (cd "$scratch/$1" && env -i PATH=/usr/bin:/bin DRD="$drd" DRD_STORE="$scratch/$1.store" "$drd" explore \
-        --runs "$runs" --first "${SEED:-1}" --jobs "${JOBS:-$(nproc)}" "$disturbance" --keep all -- "$scenes" churn) || [ $? -eq 1 ]
+        --runs "$runs" --first "${SEED:-1}" --jobs "${JOBS:-$(nproc)}" "$disturbance" --keep always -- "$scenes" churn) || [ $? -eq 1 ]
 }
 
 status=0

@@ -87,7 +87,7 @@ class Bench:
     def seeds(self, command: list[str]) -> None:
         """Every round has the same runs, so its failures count too. The second search knows those of the first."""
         runs = self.options.runs
-        words = ["explore", "--jobs", "1", "--seeds", f"1..{runs}", "--holds", "mixed"]
+        words = ["explore", "--jobs", "1", "--seeds", f"1..{runs}", "--chaos", "mixed"]
         known = self.scratch / "known.txt"
         known.write_text("")
 

@@ -66,7 +66,7 @@ if [ "$(uname -m)" = x86_64 ]; then
     cp "$root/tests/cli/service/store.c" service
     cc -g -I"$root/include" -o store service/store.c
     printf '%s: ./store memory\n' a b c >Procfile
-    printf 'simulator 2\nworkload\nat 12 operate a restart\n' >plan
+    printf 'workload\nat 12 operate a restart\n' >plan
     expect 1 "$drd" simulate --seed "${SEED:-1}" --plan plan -o lost.drd Procfile --put 'PUT /KEY/VALUE' --get 'GET /KEY'
     for kind in violation crash stall lost; do
         expect 0 "$drd" report -o "pages/$kind.html" "$kind.drd"

@@ -85,7 +85,7 @@ expect 0 env BUG=first "$drd" catch -j 1 --runs 3 --known known.txt -- \
 [ "$(cat out err | grep -c 'warning: known.txt:1')" = 1 ] || wrong "catch does not warn exactly once"
 crash plain BUG=second
 expect 1 "$drd" triage --known better.txt run.drd
-expect 0 env BUG=second "$drd" explore --jobs 1 --runs 2 --holds none --known known.txt -- \
+expect 0 env BUG=second "$drd" explore --jobs 1 --runs 2 --chaos none --known known.txt -- \
     sh -c 'DRD_NODE=n1 plain/server >n1.log & wait; exit 1'
 [ "$(grep -c "known.txt:1 .*$name" err)" = 1 ] || wrong "a search does not warn once"
 

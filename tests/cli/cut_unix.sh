@@ -57,8 +57,4 @@ scene record 'closed closed ok 1' 'cut a' b:send c:send client:send a:read
 scene simulate 'closed closed ok 1' 'cut a' b:send c:send client:send a:read
 scene simulate 'ok ok 1 ok 1 1' 'cut-one-way b a' b:send c:send a:read a:send b:read heal a:read
 scene simulate 'closed ok 1' 'reset a b' b:read c:send a:read
-
-# Older simulators keep their runs.
-echo 'simulator 3' >old.plan
-scene 'simulate --plan old.plan' 'ok 1' 'cut a b' b:send a:read
 leave

@@ -69,9 +69,8 @@ shows redacted.drd threads.c order "2 threads"
 expect 0 "$drd" report -o page.html runs/order.drd
 grep -q "<h3>Deadlock" page.html || wrong "no deadlock in the page"
 
-cc -g -pthread -o late "$sources/late.c"
-echo 'simulator 3' >old.plan # That version stores no time after a sleep.
-simulate late --plan old.plan -- ./late
+# In this run of late.c, no time follows a sleep, as in all simulated runs before 0.3.0.
+cp "$sources/late.drd" runs
 explain runs/late.drd
 grep -q "thread 0 has waited up to 70. ms for a mutex" out || wrong "a time that the run does not have is given as exact"
 

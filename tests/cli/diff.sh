@@ -45,7 +45,7 @@ expect 0 "$drd" diff --json a.drd a.drd
 grep -q '"differs":false,"first":null' out || wrong "a run against itself, in JSON"
 expect 0 "$drd" diff a.drd again.drd
 expect 0 "$drd" diff a.drd shifted.drd
-expect 0 "$drd" diff --exit-code a.drd again.drd
+expect 0 "$drd" diff a.drd again.drd
 expect 0 "$drd" diff a.drd:n1 again.drd:n1
 
 # ---- another ----
@@ -57,7 +57,7 @@ grep -q '^These are recordings, so their timing differs by chance' out || wrong 
 grep -q 's n1 leads term 2, commits 1  .* s n1 leads term 2, commits 1$' out || wrong "no stories"
 ! grep -q 'diverge\|^FIRST\|^WHY\|bisect' out || wrong "a difference of two recordings is marked"
 [ "$(wc -l <out)" -le 60 ] || wrong "more than a screen"
-expect 1 "$drd" diff --exit-code a.drd b.drd
+expect 1 "$drd" diff a.drd b.drd
 expect 1 "$drd" diff --stat a.drd b.drd
 grep -q '^ n1, log *| *1 - *1 +$' out || wrong "--stat"
 expect 1 "$drd" diff -U 2 --node n1 --kind append a.drd b.drd

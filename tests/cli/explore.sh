@@ -37,9 +37,9 @@ expect 1 "$drd" explore --resume --seeds 1..4 --jobs 1 -- sh "$scenario" "$build
 says '^4 runs'
 
 # Nothing to find, and a command that fails by itself; what is kept.
-expect 0 "$drd" explore --runs 2 --keep all -- true
+expect 0 "$drd" explore --runs 2 --keep always -- true
 says '^2 runs, 0 failures  (healthy 2)'
-[ "$(find store/runs -name '*.drd' | wc -l)" -eq 6 ] || wrong "--keep all kept $(find store/runs -name '*.drd' | wc -l)"
+[ "$(find store/runs -name '*.drd' | wc -l)" -eq 6 ] || wrong "--keep always kept $(find store/runs -name '*.drd' | wc -l)"
 expect 1 "$drd" explore --runs 2 --jobs 1 -- sh -c 'echo out of luck >&2; exit 3'
 says 'WHAT       the test failed: .*out of luck'
 

@@ -104,11 +104,9 @@ for mode in select late; do
     grep -q "^sleep busy.go:$line every" plans || wrong "$mode: the loop got no sleep: $(cat plans)"
 done
 
-# A loop that allocates gets less done in the same simulated time. An old plan keeps its pace.
-requests() {
-    printf 'simulator %s\nloops timed\n' "$1" >plan
-    "$drd" simulate --plan plan -- ./busy works 2>&1 | grep -x '[0-9]*'
-}
-old=$(requests 1) new=$(requests 2)
-[ $((3 * new)) -lt $((2 * old)) ] || wrong "$new requests, and $old with an old plan"
+# A loop that allocates gets less done in the same simulated time: about 40,000 rounds, and 130,000 at a poller's pace.
+echo 'loops timed' >plan
+expect 0 "$drd" simulate --plan plan -- ./busy works
+requests=$(grep -x '[0-9]*' err)
+[ "$requests" -lt 80000 ] || wrong "$requests requests"
 leave

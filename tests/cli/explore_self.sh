@@ -28,7 +28,7 @@ func TestChild(t *testing.T) {
 END
 expect 0 "$drd" explore --seeds 1..2 -- go test .
 
-# An older plan keeps its run.
+# Only a search shows the program.
 expect 1 "$drd" simulate --seed 1 -- go test .
 grep -q 'no such file' out || wrong "the program was visible without the setting"
 leave

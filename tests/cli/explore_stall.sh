@@ -22,7 +22,7 @@ done
 EOF
 
 # The library has real bugs, so the search may find a failure.
-"$drd" explore --model model --jobs 1 --runs 6 --keep all --json -- sh cluster.sh "$server" >found 2>err || true
+"$drd" explore --model model --jobs 1 --runs 6 --keep always --json -- sh cluster.sh "$server" >found 2>err || true
 jq -e '.never_reached | contains(["membership_change", "leadership_transfer"])' found >/dev/null ||
     wrong "never reached: $(jq -c .never_reached found)"
 

@@ -31,24 +31,21 @@ wait
 "$1" show data/*
 END
 
-# play RUN SEED VERSION SCENES
+# play RUN SEED SCENES
 play() {
-    echo "simulator $3" >plan
-    for scene in $4; do
+    : >plan
+    for scene in $3; do
         printf '%s\n' "at 0.5 disk $scene fail EIO" "at 1.5 disk $scene well" "at 3 crash $scene" >>plan
     done
-    expect 0 "$drd" simulate --seed "$2" --plan plan -o "$1" -- sh scenes.sh "$node" "$4"
+    expect 0 "$drd" simulate --seed "$2" --plan plan -o "$1" -- sh scenes.sh "$node" "$3"
 }
 
 for seed in 1 2 3; do
-    play "$seed.drd" $seed 4 "$scenes"
+    play "$seed.drd" $seed "$scenes"
     ! grep Assertion err || wrong "a call had another result"
     LC_ALL=C sort out | diff wanted - || wrong "seed $seed left other contents"
 done
 expect 0 "$drd" replay 1.drd
-
-play earlier.drd 1 3 retry
-has 'retry \[new\]'
 
 # durable SCENE: the content that drd checkout takes for synced, just before the power failure.
 durable() {
@@ -79,7 +76,7 @@ sleep 2
 END
 # step_leaves ERRNO CONTENT
 step_leaves() {
-    printf '%s\n' 'simulator 4' 'at 1 crash n' ${event:+"event $event fail $1"} >plan
+    printf '%s\n' 'at 1 crash n' ${event:+"event $event fail $1"} >plan
     expect 0 "$drd" simulate --seed 1 --plan plan -o "step$1.drd" -- sh -c 'DRD_NODE=n sh retry.sh; cat file'
     has "^$2\$"
 }

@@ -29,10 +29,6 @@ for command in "$server" "timeout 99 $server" "DRD_NODE=n1 $server"; do
     expect 124 "$drd" simulate --model kills.model --limit 10 -o run.drd -- sh -c "sleep 20 & $command; exit 3"
 done
 
-echo 'limit 99' >old.plan
-expect 0 "$drd" simulate --plan old.plan --model kills.model -o run.drd -- sh -c "$server & sleep 10"
-! faults_of | grep -q kill || wrong "an old plan has changed its run"
-
 expect 0 "$drd" explore --faults --jobs 1 --runs 3 -- sh -c "$server & sleep 10"
 ! grep -q 'No fault hit' out || wrong "the search denies its faults"
 expect 125 "$drd" explore --faults --jobs 1 --runs 3 -- sleep 10

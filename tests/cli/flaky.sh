@@ -48,7 +48,7 @@ with_plan "sleep $(at syncer) 1 0.1" ./t hasty 1000
 says "^help: .*poll or synchronize"
 
 case="a recording"
-expect 1 "$drd" record --until-failure --runs 300 -- ./t
+expect 1 "$drd" record --until failure --runs 300 -- ./t
 diagnose
 says "^RERUNS     The failure depends on the random bytes"
 says "test_random ($(at id))"

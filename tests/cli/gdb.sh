@@ -9,10 +9,8 @@ source=$here/../nodes/gdb_node.c
 node=$1/tests/nodes/gdb_node
 . "$here/gdb.inc"
 
-# A recording gets a time stamp every 2 ms, and each stamp takes an event number. Only a simulated run has fixed numbers, and
-# this version of the simulator has no stamps between calls.
-echo 'simulator 3' >plan
-expect 0 env DRD_NODE=node "$drd" simulate --plan plan -o exit.drd -- "$node" exit
+# A recording gets a time stamp every 2 ms, and each stamp takes an event number. Only a simulated run has fixed numbers.
+expect 0 env DRD_NODE=node "$drd" simulate -o exit.drd -- "$node" exit
 expect 137 env DRD_NODE=node "$drd" record -o kill.drd -- "$node" kill
 expect 139 env DRD_NODE=node "$drd" record -o crash.drd -- "$node" crash
 
@@ -38,7 +36,7 @@ says '^node@11  write 1' '= 5$' '^node@11| > step 5$' '^node@14| > step 6$' '^no
 # by kind
 debug exit.drd:node@2 'drd-next mark' 'print counter' 'drd-next draw' 'print counter' drd-next 'drd-next getrandom' 'drd-back mark' \
     'drd-back term' 'drd-back' 'drd-next write*' 'drd-back'
-says '^node@18  mark term 1' '= 7$' '^node@26  getrandom' '= 10$' '^node@27  write' '^node@39  getrandom' '^node@36  mark term 2' \
+says '^node@18  mark term 1' '= 7$' '^node@26  getrandom' '= 10$' '^node@27  write' '^node@40  getrandom' '^node@36  mark term 2' \
     '^node@18  mark' '^node@17  writev' '^node@19  write' '^node@18  mark'
 # without a breakpoint of its own no event is missed: one after another they are those of the log
 debug exit.drd:node@2 drd-next drd-next drd-next drd-next drd-next drd-next drd-next drd-next drd-next drd-next
@@ -46,10 +44,10 @@ sed -n 's/^node@\([0-9]*\) .*/\1/p' out >seen
 "$drd" log --grep @ exit.drd --node node --from node@2 | sed -n 's/^node@\([0-9]*\) .*/\1/p' | head -n 11 | cmp - seen || wrong "other events than drd log has"
 
 # a breakpoint of the user's on the way, with a condition; it stays when going back, and so does its number of hits
-debug exit.drd:node@2 'break step if number == 6' 'drd-goto 40' drd-event 'print number' 'drd-goto 40' 'drd-goto 3' continue \
-    'info breakpoints' 'delete' 'drd-goto 40'
-says '^Breakpoint 1.*step (number=' '^stopped on the way to node@40, before node@14' '^node@13  getrandom' 'this event is complete; the next event is node@14' \
-    '= 6$' '^node@40  write' '^node@3  writev' '^Breakpoint 1.*step' 'already hit 2 times' '^node@40  write'
+debug exit.drd:node@2 'break step if number == 6' 'drd-goto 41' drd-event 'print number' 'drd-goto 41' 'drd-goto 3' continue \
+    'info breakpoints' 'delete' 'drd-goto 41'
+says '^Breakpoint 1.*step (number=' '^stopped on the way to node@41, before node@14' '^node@13  getrandom' 'this event is complete; the next event is node@14' \
+    '= 6$' '^node@41  write' '^node@3  writev' '^Breakpoint 1.*step' 'already hit 2 times' '^node@41  write'
 # and one where it is going
 debug exit.drd:node@2 "break $(line crashes)" 'tbreak tell' 'drd-next mark' 'drd-next mark'
 says 'Temporary breakpoint 2.*tell (step=' '^stopped on the way to node@18, before node@4' '^node@18  mark'
@@ -62,8 +60,8 @@ says '^node@22  write' '#0 .* in tell (step=step@entry=9)' '^node@26  getrandom'
 ! grep 'src/.*shim/' out | grep -v '^#' || wrong "$run: stepped into the shim"
 
 # the end: of a process that exits, of one that was killed; and back from there
-debug exit.drd:node@40 continue 'print 1' 'drd-goto 40' 'print counter'
-says '^node@51| fourth$' '^the recording of node ends here, after node@53$' '= 1$' '^node@40' '= 16$'
+debug exit.drd:node@41 continue 'print 1' 'drd-goto 41' 'print counter'
+says '^node@52| fourth$' '^the recording of node ends here, after node@54$' '= 1$' '^node@41' '= 16$'
 debug "kill.drd:$(last_event kill.drd mark)" continue 'print counter' continue 'drd-back draw' 'print counter'
 says "^the recording of node ends here, after $(last_event kill.drd getpid): it was killed by SIGKILL" ' in end (how=.*"kill")' '= 20$' \
     '^the recording of node ends here' "^$(last_event kill.drd getrandom)  getrandom" '= 20$'
@@ -81,7 +79,7 @@ says '^node diverges from the recording at node@25: the data differs' 'recorded 
 # what cannot be done is one line, and changes nothing
 debug exit.drd:node@22 'drd-next nonsense' 'drd-goto 4711' 'drd-goto other@1' 'drd-goto' 'drd-goto x' 'drd-goto 1@' 'drd-next fault' 'drd-message' \
     'drd-goto -1' 'drd-back AppendEntries' 'drd-event 99' 'drd-next mark' 'drd-next mark' 'drd-message 3' drd-event
-for words in "unknown event kind 'nonsense'" 'no event 4711 in node node: it has 54' 'no such node: other (the run has node)' \
+for words in "unknown event kind 'nonsense'" 'no event 4711 in node node: it has 55' 'no such node: other (the run has node)' \
     'expected an event, such as node@317 or 317' 'x: not an event' '1@: not an event' 'node has no fault from here on, at node@22' \
     'node@22 is not a message' '-1: not an event' 'node has no AppendEntries before node@22' 'no event 99 in node' \
     'node has no mark from here on, at node@36'; do

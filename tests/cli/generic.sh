@@ -16,7 +16,7 @@ is_healthy() {
     ! grep -q 'T[0-9][0-9]\|only elections' out || wrong "$1 is not healthy"
 }
 
-printf 'simulator 1\nat 1.5 cut n3 n1\nat 1.5 cut n3 n2\nat 2 kill n1 n2\nat 2.1 restart n1 n2\n' >plan
+printf 'at 1.5 cut n3 n1\nat 1.5 cut n3 n2\nat 2 kill n1 n2\nat 2.1 restart n1 n2\n' >plan
 expect 0 "$drd" simulate --seed 1 --plan plan -o good.drd -- sh -c "$(cluster letters)"
 expect 0 "$drd" sql good.drd "SELECT 'rows', count(*) > 10 FROM message WHERE type = 'AppendEntriesResult' AND success"
 has '^rows *1$'

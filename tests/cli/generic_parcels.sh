@@ -6,7 +6,7 @@ node=$(cd "$(dirname "$0")/../nodes" && pwd)/parcel_raft.py
 . "$(dirname "$0")/lib.sh"
 
 python=$(python3 -c 'import sys; print(sys.executable)')
-printf 'simulator 1\nat 0.1 lose 15\nat 0.1 duplicate 15\nat 0.1 late 20%% 150ms\n' >plan
+printf 'at 0.1 lose 15\nat 0.1 duplicate 15\nat 0.1 late 20%% 150ms\n' >plan
 
 # judged TRANSPORT STATUS FILTER [VARIABLE=VALUE...]
 judged() {

@@ -13,9 +13,9 @@ says() {
 }
 
 # ---- in the simulator
-expect 0 "$drd" explore --runs 4 --holds none -- "$races"
+expect 0 "$drd" explore --runs 4 --chaos none -- "$races"
 expect 0 "$drd" explore --runs 8 -- "$races" correct
-expect 1 "$drd" explore --runs 40 --jobs 1 --holds short --until failure -- "$races"
+expect 1 "$drd" explore --runs 40 --jobs 1 --chaos short --until failure -- "$races"
 reproduce=$(sed -n 's/^ *REPRODUCE  drd //p' out)
 expect 0 "$drd" replay @
 expect 2 "$drd" explain
@@ -93,7 +93,7 @@ for step in 'holds' 'holds often 1' 'holds short' 'hold 1' 'hold 1 a.c:1 1 1' 'h
 done
 
 # ---- in the recorder
-expect 1 "$drd" record --chaos --until-failure --runs 300 --jobs 2 -- "$races"
+expect 1 "$drd" record --chaos --until failure --runs 300 --jobs 2 -- "$races"
 says out 'Assertion'
 says err '^drd: failed in 1 of [0-9]* runs\{0,1\}; next: drd explain @$'
 expect 0 "$drd" replay @
@@ -111,5 +111,5 @@ expect 0 "$drd" replay kept.drd
 refuse 129 'drd: --seed needs --chaos*' "$drd" record --seed 1 -- true
 refuse 129 'drd: --runs expects*' "$drd" record --runs 0 -- true
 refuse 129 'drd: --jobs needs*' "$drd" record --jobs 2 -- true
-refuse 127 'drd: no-such-program: command not found' "$drd" record --until-failure -- no-such-program
+refuse 127 'drd: no-such-program: command not found' "$drd" record --until failure -- no-such-program
 leave

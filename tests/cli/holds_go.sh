@@ -10,7 +10,7 @@ export DRD_STORE="$scratch/store" DRD_PAGER= DEBUGINFOD_URLS= GOFLAGS= GOTOOLCHA
 cp "$root"/docs/examples/flaky/*.go "$root/docs/examples/flaky/go.mod" .
 go test -c -ldflags=-s
 
-expect 1 "$drd" explore --runs 200 --jobs 1 --holds short --until failure -- ./flaky.test
+expect 1 "$drd" explore --runs 200 --jobs 1 --chaos short --until failure -- ./flaky.test
 expect 0 "$drd" replay @
 expect 0 "$drd" shrink --jobs 1
 expect 0 "$drd" replay @
@@ -18,6 +18,6 @@ expect 2 "$drd" explain
 grep -q '^FAILED     TestOrder: apply_test.go:28: entry 2 was applied before entry 1' out || wrong "another failure"
 grep -q '^FAULTS     Fails when .* delayed .*at apply_test.go:\(19\|20\)' out || wrong "another line"
 
-expect 1 "$drd" record --chaos --until-failure --runs 500 -- ./flaky.test
+expect 1 "$drd" record --chaos --until failure --runs 500 -- ./flaky.test
 expect 0 "$drd" replay @
 leave

@@ -27,9 +27,9 @@ expect 1 without_room explain violated.drd
 
 # A search fails if it could not check most of its runs. Here the seed decides whether a run checks anything.
 workload='echo DRD ready; [ "$(od -An -N1 -tu1 /dev/urandom)" -ge "$0" ] || echo "DRD unchecked: no luck"'
-expect 0 "$drd" explore --jobs 1 --seeds 1..12 --holds none -- sh -c "$workload" 50
+expect 0 "$drd" explore --jobs 1 --seeds 1..12 --chaos none -- sh -c "$workload" 50
 grep -q 'broken [1-5], healthy' out || wrong "set-up: a few runs should be unchecked"
-expect 125 "$drd" explore --jobs 1 --seeds 1..12 --holds none -- sh -c "$workload" 190
+expect 125 "$drd" explore --jobs 1 --seeds 1..12 --chaos none -- sh -c "$workload" 190
 grep -q 'broken .*, healthy [1-5]' out || wrong "set-up: a few runs should be healthy"
 
 python3 "$sources/check.py" "$drd" "${SEED:-1}" "${COUNT:-20}" ./leaders

@@ -25,9 +25,4 @@ for kind in lock monitor; do
 done
 explained idle
 ! grep -q 'its holder' out || wrong "nobody holds a semaphore: $(cat out)"
-
-# The dump is an event, and an old plan must give the same events.
-echo 'simulator 1' >old.plan
-explained lock --plan old.plan
-! grep -q 'its holder' out || wrong "an old plan got a dump"
 leave

@@ -7,7 +7,7 @@
 build=$1
 
 # Where a plan has an event wait for another, threads answer nothing themselves. These two never happen.
-printf 'simulator 4\nevent 4711@1 after 4712@1\n' >plan
+printf 'event 4711@1 after 4712@1\n' >plan
 for seed in $(seq "${SEEDS:-3}"); do
     expect 0 "$drd" simulate --seed "$seed" -o "own$seed.drd" -- "$build/tests/nodes/random_calls"
     expect 0 "$drd" simulate --seed "$seed" --plan plan -o "asked$seed.drd" -- "$build/tests/nodes/random_calls"

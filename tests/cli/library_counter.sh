@@ -52,11 +52,6 @@ for program in in_program in_library; do
     done
 done
 
-# An old plan keeps the numbers of its events.
-echo 'limit 9' >old.plan
-expect 0 "$drd" simulate --plan old.plan -o old.drd -- ./in_library
-! "$drd" log --all old.drd | grep -q 'time stamp counter' || wrong "an old plan has a new event"
-
 # A traced process leaves the recording, and must get its instructions back.
 expect 0 "$drd" record -o traced.drd -- strace -o calls ./main
 leave

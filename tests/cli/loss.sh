@@ -50,7 +50,7 @@ seed=$discarding
 lose lying "at 100ms disk n1 lie; at 2s crash n1" "other:log sync:log ack put:log sync:log"
 says "whose sync the disk had ignored"
 
-lose retried "simulator 4; at 200ms disk n1 fail EIO; at 1s disk n1 well; at 2s crash n1" "other:log sync:log put:log ack retry:log"
+lose retried "at 200ms disk n1 fail EIO; at 1s disk n1 well; at 2s crash n1" "other:log sync:log put:log ack retry:log"
 is '.kind == "unsynced" and .evidence == "seen" and .copies[0].end == "discarded"'
 says "whose sync had failed"
 says_not "and synced it"

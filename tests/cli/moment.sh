@@ -88,8 +88,6 @@ fi
 
 if command -v rustc >/dev/null && rustc --test -g -o late_rs late.rs 2>/dev/null; then
     fails_at 'call 2' ./late_rs
-    echo 'simulator 3' >old.plan # Its sleeps have the time at which they began.
-    fails_at 'call 2' --plan old.plan ./late_rs
 fi
 
 if command -v javac >/dev/null && javac -J-XX:TieredStopAtLevel=1 Late.java; then

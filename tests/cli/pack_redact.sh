@@ -34,7 +34,7 @@ same T16 0 blame 14
 expect 0 "$drd" fsck T07.r.drd
 expect 0 "$drd" pack --redact -o twice.drd T07.drd
 cmp T07.r.drd twice.drd || wrong "redacted twice, other bytes"
-expect 0 "$drd" diff --exit-code T07.r.drd twice.drd
+expect 0 "$drd" diff T07.r.drd twice.drd
 mkdir ours.d theirs.d
 cp T07.drd T16.drd ours.d
 for name in T07 T16; do cp $name.r.drd theirs.d/$name.drd; done

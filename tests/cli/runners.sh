@@ -10,7 +10,7 @@ export GOFLAGS='' GOTOOLCHAIN=local CGO_ENABLED=0 DRD_STORE=../kept
 project go
 
 # The REPRODUCE line has the typed command, and the runs replay after Go has deleted its programs.
-expect 1 "$drd" explore --until-failure -- go test ./ids -run Today
+expect 1 "$drd" explore --until failure -- go test ./ids -run Today
 has 'the certificate is not valid yet'
 has '^ *REPRODUCE  drd simulate .* -- go test ./ids .*Today$'
 expect 0 "$drd" replay
@@ -32,7 +32,7 @@ expect 2 "$drd" explain @
 
 refuse 5 '*selects no test*' "$drd" explore -- go test ./ids -run Nothing
 refuse 5 'drd: no test ran*' "$drd" explore -- ./store.test -test.run Nothing
-refuse 5 'drd: no test ran*' "$drd" record --until-failure -- ./store.test -test.run Nothing
+refuse 5 'drd: no test ran*' "$drd" record --until failure -- ./store.test -test.run Nothing
 expect 0 "$drd" explore --runs 1 -- sh -c './store.test -test.run Nothing; echo the cluster is well'
 
 # A run in which a test failed is kept, although the command exits with 0.

@@ -17,7 +17,7 @@ simulate() {
     wanted=$1
     nodes "$2"
     shift 2
-    printf 'simulator 1\nworkload\nat 12 kill a\n' >plan
+    printf 'workload\nat 12 kill a\n' >plan
     expect "$wanted" "$drd" simulate --plan plan Procfile --put "$put" --get "$get" "$@"
 }
 
@@ -36,8 +36,6 @@ simulate 1 diverges
 has 'DRD broken equal node=b .* which a has'
 simulate 1 stale --linearizable
 has 'DRD broken linearizable node=[bc]: a stale read'
-printf 'simulator 2\nworkload\nat 12 kill a\n' >versioned
-expect 1 "$drd" simulate --plan versioned Procfile --put "$put" --get "$get" --linearizable
 expect 1 "$drd" explain
 has '^  .* c[0-9]* writes "v.*" to k[0-9]* on a$'
 has '^> .* c[0-9]* gets k[0-9]* from [bc]: "v.*<-- missed'
@@ -52,50 +50,38 @@ has 'a write of another key replaced'
 simulate 125 apart
 has 'no node shows all writes'
 
-# From simulator 2 on, the final checks read only the key that differs.
-final_requests() {
-    printf 'simulator %s\nworkload\n' "$1" >versioned
-    expect 1 "$drd" simulate --plan versioned Procfile --put "$put" --get "$get"
-    has 'DRD broken equal node=b .* which a has'
-    requests=$(grep -c '^GET /k01' err || true)
-}
+# The final checks read only the key that differs, and not the ten keys from k010 on in each round.
 nodes diverges
-export VERBOSE=yes
-final_requests 1
-each_round=$requests
-final_requests 2
-unset VERBOSE
-[ $((4 * requests)) -lt "$each_round" ] || wrong "$requests reads of equal keys, and $each_round with an old plan"
+echo workload >calm
+VERBOSE=yes expect 1 "$drd" simulate --plan calm Procfile --put "$put" --get "$get"
+has 'DRD broken equal node=b .* which a has'
+requests=$(grep -c '^GET /k01' err || true)
+[ "$requests" -le 60 ] || wrong "$requests reads of equal keys"
 
 # A node that always crashes is given up. A node that crashes twice recovers.
 starts() {
-    printf 'a: ./store good\nb: echo start >>starts; echo b starts; %s && kill -ABRT $$; exec ./store good\n' "$2" >Procfile
-    printf 'simulator %s\nworkload\nat 12 kill b\n' "$1" >versioned
-    expect "$3" "$drd" simulate --plan versioned Procfile --put "$put" --get "$get"
+    printf 'a: ./store good\nb: echo start >>starts; echo b starts; %s && kill -ABRT $$; exec ./store good\n' "$1" >Procfile
+    printf 'workload\nat 12 kill b\n' >kills
+    expect "$2" "$drd" simulate --plan kills Procfile --put "$put" --get "$get"
     starts=$(grep -c '^b starts' out)
 }
-starts 1 '[ $(wc -l <starts) != 1 ]' 1
-[ "$starts" -gt 10 ] || wrong "an old plan has only $starts starts"
-fingerprint=$("$drd" explain --json | jq -r .fingerprint.value)
-starts 2 '[ $(wc -l <starts) != 1 ]' 1
+starts '[ $(wc -l <starts) != 1 ]' 1
 has 'DRD broken recovers node=b: b shows no new write, [23][0-9] s after'
 [ "$starts" = 4 ] || wrong "$starts starts of a node that always crashes"
-[ "$("$drd" explain --json | jq -r .fingerprint.value)" = "$fingerprint" ] || wrong "the early report has another fingerprint"
-starts 2 'wc -l <starts | grep -qx "[23]"' 0
+starts 'wc -l <starts | grep -qx "[23]"' 0
 [ "$starts" = 4 ] || wrong "$starts starts of a node that crashes twice"
 
-# Go gets one processor in most seeds, and four with an old plan or if the service polls.
+# Go gets one processor in most seeds, and four if the service polls.
 echo 'a: echo "processors $GOMAXPROCS"' >Procfile
 processors() {
-    printf '%b' "$1" >versioned
-    "$drd" simulate --seed "$2" --plan versioned Procfile 2>&1 | sed -n 's/^processors //p'
+    printf '%b' "$1" >settings
+    "$drd" simulate --seed "$2" --plan settings Procfile 2>&1 | sed -n 's/^processors //p'
 }
-drawn=$(for seed in $(seq 12); do processors 'simulator 2' "$seed"; done | sort | uniq -c | sort -rn | awk '{ printf "%s ", $2 }')
+drawn=$(for seed in $(seq 12); do processors '' "$seed"; done | sort | uniq -c | sort -rn | awk '{ printf "%s ", $2 }')
 [ "$drawn" = '1 4 ' ] || wrong "the seeds have these processors, most frequent first: $drawn"
 for seed in 1 2; do
-    [ "$(processors 'simulator 1' $seed)" = 4 ] || wrong "an old plan has lost its processors"
-    [ "$(processors 'simulator 2\nloops timed\npolls brief' $seed)" = 4 ] || wrong "a service that polls has one processor"
-    [ "$(export GOMAXPROCS=3 && processors 'simulator 2' $seed)" = 3 ] || wrong "the user's GOMAXPROCS does not count"
+    [ "$(processors 'loops timed\npolls brief' $seed)" = 4 ] || wrong "a service that polls has one processor"
+    [ "$(export GOMAXPROCS=3 && processors '' $seed)" = 3 ] || wrong "the user's GOMAXPROCS does not count"
 done
 
 # A known violation excuses no broken promise.
@@ -133,7 +119,7 @@ has 'another value of MODE\.'
 
 # A fault during the set-up does not start a node twice.
 nodes good
-printf 'simulator 1\nworkload\nat 1 kill a\nat 1.2 restart a\n' >early
+printf 'workload\nat 1 kill a\nat 1.2 restart a\n' >early
 expect 0 "$drd" simulate --plan early --put "$put" --get "$get"
 
 printf 'a: mkdir once || { echo fatal: no index; kill -ABRT $$; }; exec ./store good\nb: ./store good\n' >Procfile

@@ -10,7 +10,7 @@ put='PUT /KEY/VALUE' get='GET /KEY'
 
 nodes() { printf '%s: %s ./store good\n' a "$1" b "$2" c "$3" >Procfile; }
 has() { cat out err | grep -q -- "$1" || wrong "missing '$1': $(tail -n 3 out err)"; }
-plan() { printf '%s\n' 'simulator 2' workload "$@" >plan; }
+plan() { printf '%s\n' workload "$@" >plan; }
 simulate() {
     wanted=$1
     shift

@@ -47,7 +47,7 @@ c 7000 c 10.77.0.3
 b 9000 none
 c 9001 none
 END
-printf 'simulator 2\nworkload\nat 1 cut b c\n' >plan
+printf 'workload\nat 1 cut b c\n' >plan
 ask --plan plan <<'END'
 Kv_1.a-b 7000 Kv_1.a-b 10.77.0.3
 b 7000 none
@@ -65,14 +65,11 @@ ask <<'END'
 b 7001 none
 END
 
-# A host has only its own address. Version 2 let it bind any.
+# A host has only its own address.
 printf '%s\n' 'a: ./host serve a 7000' 'b: ./host bind a 7001; ./host bind b 7001; ./host serve b 7000' >Procfile
 expect 0 "$drd" simulate Procfile
 has '^a: Cannot assign requested address'
 has '^b: bound'
-printf 'simulator 2\nend 9\n' >plan
-expect 124 "$drd" simulate --plan plan Procfile
-has '^a: bound'
 
 # These Procfiles work only if their nodes share one host. join.sh fails unless the node at that port answers.
 cat >join.sh <<'END'
@@ -95,14 +92,12 @@ first_free='./host serve 127.0.0.1 7001 || ./host serve 127.0.0.1 7002'
 joins_on_one_host "a: $first_free" "b: sh join.sh 7002 127.0.0.1 & $first_free"
 joins_on_one_host 'a: ./host serve 0.0.0.0 7001' 'b: sh join.sh 7001 && ./host serve 0.0.0.0 7002'
 
-# The run keeps that choice, and the user may make it. A plan of version 2 has separate hosts.
+# The run keeps that choice, and the user may make it.
 expect 0 "$drd" simulate --again @
 has '^joined'
 expect 0 env DRD_HOSTS=shared "$drd" simulate Procfile
 expect 125 env DRD_HOSTS=separate "$drd" simulate Procfile
 refuse 129 '*DRD_HOSTS: expected separate or shared*' env DRD_HOSTS=one "$drd" simulate Procfile
-echo 'simulator 2' >plan
-expect 125 env DRD_HOSTS=shared "$drd" simulate --plan plan Procfile
 
 # A node that asks for itself too early does not get the node that has the same port.
 printf '%s: ./host tcp $HOSTNAME 7000; ./host serve 0.0.0.0 7000\n' a b >Procfile
@@ -116,7 +111,7 @@ has "'false 127.0.0.1:7003 "
 
 # The client tells equal ports apart: only the writes at b fail.
 printf '%s: PORT=5000 ./store %s\n' a good b good c good >Procfile
-printf 'simulator 2\nworkload\nat 14 kill b\n' >plan
+printf 'workload\nat 14 kill b\n' >plan
 for address in b=5000 b=b:5000 c=none; do
     expect 0 "$drd" simulate --plan plan Procfile --put "$put" --get "$get" --address $address
     has 'DRD failed write: .*\bb\b'

@@ -23,7 +23,7 @@ printf '%s\n' SERVER=./store MODE=good NOTE=old >.env
 operate() {
     wanted=$1
     shift
-    printf '%s\n' 'simulator 2' workload "$@" >plan
+    printf '%s\n' workload "$@" >plan
     expect "$wanted" "$drd" simulate --plan plan Procfile --put "$put" --get "$get"
 }
 
@@ -71,14 +71,11 @@ rm -r data-b
 operate 129 'at 8 operate b polish'
 has 'line 3: polish: unknown action'
 
-# Other lines with these names are nodes, and so are all such lines with an old plan.
+# Other lines with these names are nodes.
 procfile
 printf '%s\n' 'join: echo joined' 'upgrade: A=1 echo upgraded' >>Procfile
 operate 125 'at 8 operate b replace'
 has 'joined upgraded.*the step "operate b replace" needs a cluster with leave and join lines'
-echo 'leave: echo left' >>Procfile
-operate 0 'simulator 1'
-has 'joined upgraded left'
 
 # shrink keeps only the action that the failure needs, and verify repeats it.
 procfile 'upgrade: MODE=memory'

@@ -27,7 +27,7 @@ echo 'n1: ./node $PORT' >Procfile
 old_key='age() > 8 && !strcmp(key, "k006")'
 
 # A node has 60 s to load a key, unless it says that the key is missing.
-plan 'simulator 3'
+plan
 for refusal in 'answer(fd, 503, "")' 'answer(fd, 500, "")' ''; do
     node read "if ($old_key && age() < 60) return $refusal;"
     http 0
@@ -47,11 +47,8 @@ for refusal in 'answer(fd, 307, "")' ''; do
 done
 expect 1 "$drd" triage --json @
 python3 -c 'import json; print(json.load(open("out"))["groups"][0]["fingerprint"])' >unanswered.txt
-plan 'simulator 2'
-http 125
 
 # A lost key and an unanswered key are two failures, in either order. Each has the fingerprint that it has alone.
-plan 'simulator 3'
 for lost in k005 k008; do
     loss="if (age() > 8 && !strcmp(key, \"$lost\")) return answer(fd, 404, \"\");"
     node read "$loss if ($old_key && age() < 40) return;"
@@ -71,7 +68,6 @@ expect 1 "$drd" triage --known lost.txt @
 has 'n1 crashed (exit 0)'
 
 # A limit on the rate of requests breaks no promise.
-plan 'simulator 3'
 node read 'static time_t at; static int reads; reads = at == time(NULL) ? reads + 1 : 0; at = time(NULL);
     if (age() > 8 && reads > 12) return answer(fd, 429, "");'
 http 125
@@ -86,7 +82,7 @@ while read -r line; do
     echo 'error: not connected'
 done </dev/stdin >/dev/stdout
 END
-plan 'simulator 3' 'at 9 kill n1' 'at 11 restart n1'
+plan 'at 9 kill n1' 'at 11 restart n1'
 client 0
 echo 'exec sed s/^/got/' >client.sh
 client 125

@@ -53,12 +53,9 @@ grep -q ' crash b' stored || wrong "no power failure"
 WRAPPER='mkdir busy || echo interrupted; rmdir busy;' script 0 --seed 2 --model model
 lacks interrupted
 
-# Some seeds, earlier versions and some models have no such kills.
+# Some seeds and some models have no such kills.
 script 1 --seed 1 --model model
 [ "$kills" = 0 ] || wrong "seed 1 has kills"
-echo 'simulator 1' >plan
-script 1 --seed 2 --model model --plan plan
-[ "$kills" = 0 ] || wrong "simulator 1 has kills"
 for line in 'kill 0' 'kill 1 1s on a' 'until 1s'; do
     model 'crash 0' "$line"
     script 1 --seed 2 --model model
@@ -74,7 +71,7 @@ expect 0 service simulate --seed 4 --plan plan -o planned.drd
 
 # A member that has lagged is killed while it installs the snapshot.
 nodes './recovering 1 21'
-printf 'simulator 2\nworkload\nat 9 operate b lag 5\n' >plan
+printf 'workload\nat 9 operate b lag 5\n' >plan
 model 'until 12s' 'crash 0'
 expect 1 service simulate --seed 3 --model model --plan plan
 has 'step 21 .* is incomplete'

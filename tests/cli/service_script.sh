@@ -18,7 +18,7 @@ simulate() {
     printf '%s\n' "$@" >start.sh
     expect "$wanted" "$drd" simulate --plan plan start.sh --put "$put" --get "$get"
 }
-kill_at() { printf 'simulator 2\nworkload\nat %s kill %s\n' "$1" "$2" >plan; }
+kill_at() { printf 'workload\nat %s kill %s\n' "$1" "$2" >plan; }
 
 # The follower is killed, and the leader takes all writes meanwhile.
 survives() {
@@ -43,7 +43,7 @@ kill_at 12 b
 survives "$stop" "DRD_NODE=a $a &" "DRD_NODE=b $b &" 'wait $!'
 survives 'export DRD_NODE=a' "$a &" 'sleep 2' 'export DRD_NODE=b' "$b &" wait
 
-printf 'simulator 2\nworkload\n' >plan
+printf 'workload\n' >plan
 simulate 125 "$a &" 'exit 3'
 has 'the start script exits with status 3'
 simulate 125 'echo nothing'

@@ -65,7 +65,7 @@ simulate d.drd --plan ../plan
 
 # Threads answer some calls themselves, but none where the plan has events wait for others. The world is the same.
 simulate own.drd
-printf 'simulator 4\nevent 4711@1 after 4712@1\n' >../plan
+printf 'event 4711@1 after 4712@1\n' >../plan
 simulate asked.drd --plan ../plan
 "$build/tests/tools/same" ../own.drd ../asked.drd
 

@@ -87,7 +87,7 @@ expect 0 "$drd" replay new.drd
 
 # A slow call that meets several stalls waits for all of them, and writes its bytes once.
 {
-    printf 'simulator 2\nat 0.05 disk a slow 200\nend 2\n'
+    printf 'at 0.05 disk a slow 200\nend 2\n'
     printf 'at %s disk a stall\nat %s disk a slow 200\n' 0.15 0.3 0.4 0.6 0.7 1
 } >plan
 for way in conv=fsync conv=fdatasync 'oflag=dsync,append conv=notrunc'; do
@@ -97,17 +97,14 @@ for way in conv=fsync conv=fdatasync 'oflag=dsync,append conv=notrunc'; do
 done
 
 # A program starts on a stalled disk as on any other. The loader adds a library to it, from a file in memory.
-printf 'simulator 3\nat 0.05 disk a stall\nend 1\n' >plan
+printf 'at 0.05 disk a stall\nend 1\n' >plan
 world 1 "export DRD_NODE=a; sleep 0.1; LD_DEBUG=files jq -n 1"
 grep -q 'file=drd/functions.*generating' err || wrong "a stall has dropped a write of the loader"
 
-# With `syncs all`, a slow disk delays writes that sync. An older plan keeps its run.
-for setting in 'syncs all' ''; do
-    printf 'at 0.05 disk a slow 100\nend 1\n%s\n' "$setting" >plan
-    world 1 "export DRD_NODE=a; sleep 0.1; dd if=/dev/zero of=f count=3 oflag=dsync status=none; $struck clock"
-    least=${setting:+400}
-    holds "three writes with '$setting'" "NR == 1 { ok = \$1 >= ${least:-100} && \$1 < ${least:-100} + 50 }"
-done
+# A slow disk delays writes that sync.
+printf 'at 0.05 disk a slow 100\nend 1\n' >plan
+world 1 "export DRD_NODE=a; sleep 0.1; dd if=/dev/zero of=f count=3 oflag=dsync status=none; $struck clock"
+holds 'three slow writes' 'NR == 1 { ok = $1 >= 400 && $1 < 450 }'
 
 # A pause stops a node and nobody else; it goes on where it was.
 printf 'at 0.5 pause a\nat 0.9 resume a\nend 1.2\n' >plan
@@ -117,7 +114,7 @@ holds 'nothing from 500 to 900 ms' '/clock/ && $1 < 500 { before++ } /clock/ && 
 holds 'the other goes on' '/disk write/ && $1 > 500 && $1 < 900 { n++ } { ok = n > 20 }'
 
 # A pause ends if the test kills the node, so its next start runs.
-printf 'simulator 3\nat 0.2 pause a\nend 1.2\n' >plan
+printf 'at 0.2 pause a\nend 1.2\n' >plan
 world 1 "DRD_NODE=a $struck clock & sleep 0.4; kill -9 \$!; wait; DRD_NODE=a $struck clock"
 holds 'the new process is not paused' '/clock/ && $1 > 400 { n++ } { ok = n > 4 }'
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The simulated machine lists its interfaces. Before version 4 of the simulator, the plan must ask for that.
+# The simulated machine lists its interfaces.
 . "$(dirname "$0")/lib.sh"
 
 cat >list.c <<'END'
@@ -31,10 +31,5 @@ expect 0 "$drd" simulate --seed 1 -o plain.drd -- ./list
 [ "$(xargs <out)" = "$addresses" ] || wrong "other addresses"
 expect 0 "$drd" replay plain.drd
 
-echo 'simulator 3' >plan
-expect 3 "$drd" simulate --seed 1 --plan plan -o old.drd -- ./list
-echo 'interfaces listed' >>plan
-expect 0 "$drd" simulate --seed 1 --plan plan -o listed.drd -- ./list
-[ "$(xargs <out)" = "$addresses" ] || wrong "other addresses with an old plan"
 DRD_STORE=$scratch/store expect 0 "$drd" explore --runs 2 --jobs 1 -- ./list
 leave

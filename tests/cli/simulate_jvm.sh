@@ -33,7 +33,7 @@ for plan in timed ordered; do
     [ "$(cat out)" = 0 ] || wrong "$plan: another thread ran during a compilation"
 done
 expect 0 "$drd" simulate --plan untimed -o overtaken.drd -- "$node" libjvm.so compile
-[ "$(cat out)" -gt 0 ] || wrong "an old plan has another order of threads"
+[ "$(cat out)" -gt 0 ] || wrong "no thread ran during a compilation without the setting"
 
 ticks_take() { # PLAN LOOP LEAST MOST: sleeps for 2,000 ticks, which take about 2 s
     expect 0 "$drd" simulate --plan "$1" -o "$2-$1.drd" -- "$node" libjvm.so "$2"

@@ -45,7 +45,6 @@ done
 END
 
 {
-    echo 'simulator 1'
     for start in $(seq 0 2 $((2 * rounds - 2))); do
         echo "at $start.5 disk during_write slow 10s"
         echo "at $start.5 disk full full"
@@ -62,7 +61,7 @@ expect 0 "$drd" simulate --no-rows --seed 1 --plan power.plan -o power.drd -- \
 LC_ALL=C sort -u out | diff wanted - || wrong "other contents were left"
 expect 0 "$drd" replay power.drd
 
-# A cache that another node has opened is not torn, except with the first simulator.
+# A cache that another node has opened is not torn.
 cat >cache.sh <<'END'
 for i in 1 2 3 4 5 6 7 8; do : >shared$i; done
 DRD_NODE=n1 sh -c 'seq 9999 | tee shared? >/dev/null; sleep 9' &
@@ -71,14 +70,11 @@ DRD_NODE=n2 cat shared? >before
 sleep 2
 cat shared? | cmp -s - before
 END
-for version in 0 1; do
-    printf 'simulator %s\nat 2 crash n1\n' $version >cache.plan
-    expect $((1 - version)) "$drd" simulate --no-rows --plan cache.plan -o cache$version.drd -- sh cache.sh
-done
+echo 'at 2 crash n1' >cache.plan
+expect 0 "$drd" simulate --no-rows --plan cache.plan -o cache.drd -- sh cache.sh
 
 # A large mapped file has holes, so that mapping it does not read all of it.
-echo 'simulator 1' >plain.plan
-expect 0 "$drd" simulate --no-rows --seed 1 --plan plain.plan -o sparse.drd -- python3 -c '
+expect 0 "$drd" simulate --no-rows --seed 1 -o sparse.drd -- python3 -c '
 import mmap, os
 fd = os.open("sparse", os.O_CREAT | os.O_RDWR)
 os.ftruncate(fd, 1 << 31)

@@ -193,9 +193,6 @@ has ' r-xp .*/show$'
 has ' \[stack\]$'
 lacks 'drd_loader|memfd|/spool/|deleted'
 DRD_SLOW=all show slow
-printf 'simulator 4\nsleep show.c:8 3 0.001\n' >sleep.plan
+printf 'sleep show.c:8 3 0.001\n' >sleep.plan
 show sleep --plan sleep.plan
-
-echo 'simulator 3' >old.plan
-expect 1 "$drd" simulate --plan old.plan -o old.drd -- cat /proc/self/maps
 leave

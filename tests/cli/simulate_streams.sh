@@ -21,7 +21,4 @@ expect 0 "$drd" simulate -o run.drd -- sh streams.sh
 grep -qx last err || wrong "/dev/stderr is not the console"
 sh streams.sh </dev/null 2>/dev/null | diff - out || wrong "Linux gives other lines"
 expect 0 "$drd" replay run.drd
-
-echo 'simulator 2' >plan
-expect 1 "$drd" simulate --plan plan -o old.drd -- sh -c 'echo a | cat /dev/stdin'
 leave

@@ -17,42 +17,39 @@ prints() {
 }
 
 # An idle connection never notices. Keepalive ends after 10 + 9 * 3 s, a connect after 127 s, and a send after 924.6 s.
-scene 'simulator 1' 'at 2 crash a'
+scene 'at 2 crash a'
 prints "keepalive 37 $timeout" "keepalive-limit 16 $timeout" "send 926 $timeout" "send-limit 7 $timeout" \
     "blocked 925 $timeout" "connect 129 $timeout" "connect-limit 7 $timeout"
 expect 0 "$drd" replay run.drd
 
 # The next probe or retransmission finds the machine again. A send is repeated after 0.2, 0.6, 1.4, 3, 6.2 and 12.6 s.
-scene 'simulator 1' 'at 2 crash a' 'at 12 restart a'
+scene 'at 2 crash a' 'at 12 restart a'
 prints "keepalive 13 $reset" "keepalive-limit 13 $reset" "send 14 $reset" "send-limit 7 $timeout" \
     "blocked 13 $reset" "connect 17 returns 0" "connect-limit 7 $timeout"
 
 # The kernel closes the sockets of a killed process, and resets those with unread data.
-scene 'simulator 1' 'at 2 kill a'
+scene 'at 2 kill a'
 prints "idle 1 returns 0" "keepalive 1 returns 0" "keepalive-limit 1 returns 0" "send 2 returns 0" \
     "send-limit 2 returns 0" "blocked 1 $reset" "connect 2 $refused" "connect-limit 2 $refused"
 
 # The kernel of a paused process still answers.
-scene 'simulator 1' 'at 2 pause a'
+scene 'at 2 pause a'
 prints "connect 2 returns 0" "connect-limit 2 returns 0"
 
 # A cut in either direction stops the acknowledgements. Connections that outlast it go on.
 for way in 'a b' 'b a'; do
-    scene 'simulator 1' "at 2 cut-one-way $way" 'at 21 heal'
+    scene "at 2 cut-one-way $way" 'at 21 heal'
     prints "keepalive-limit 16 $timeout" "send-limit 7 $timeout" "connect 33 returns 0" "connect-limit 7 $timeout"
 done
 
 # Neither a close nor a reset passes a cut.
-scene 'simulator 1' 'at 2 cut-one-way a b' 'at 2.5 kill a' 'at 5 heal'
+scene 'at 2 cut-one-way a b' 'at 2.5 kill a' 'at 5 heal'
 grep -q "^idle 4 returns 0" out || wrong "the close did not wait for the repair"
 grep -q "^blocked 4 $reset" out || wrong "the reset did not wait for the repair"
 
 # The power fails while the first packet of a connect is on its way.
-scene 'simulator 1' 'at 0 delay 400ms 401ms' 'at 1.2 crash a'
+scene 'at 0 delay 400ms 401ms' 'at 1.2 crash a'
 grep -q "^idle 127 $timeout" out || wrong "a dead machine accepted a connection"
-
-scene 'at 2 crash a'
-grep -q "^idle 1 returns 0" out || wrong "an old plan has changed its run"
 
 expect 0 "$drd" simulate -o run.drd -- "$peer" limits
 prints "overflow 2 $timeout" "backlog 2 returns 201" "read 5 Resource temporarily unavailable" \

@@ -91,7 +91,7 @@ for event in map(json.loads, sys.stdin):
 }
 
 for step in '' 'files 1' 'holds short 1'; do
-    simulate run.drd 'simulator 4' 'at 0.5005 pause n' 'at 0.6 resume n' "$step"
+    simulate run.drd 'at 0.5005 pause n' 'at 0.6 resume n' "$step"
     lags run.drd >out
     [ "$(wc -l <out)" -eq 13 ] || wrong "lines are missing with '$step'"
     awk '$2 > 55 { exit 1 }' out || wrong "with '$step', lines have wrong times: $(cat out)"
@@ -102,16 +102,11 @@ for step in '' 'files 1' 'holds short 1'; do
     rm run.drd slow.drd
 done
 
-# An earlier version keeps its events.
-simulate old.drd 'simulator 3'
-lags old.drd >out
-has '^sleep (299|300)[0-9]{3}$'
-
 # The write follows the stamp of a write that waited, and the stamp of the sync precedes its record.
-simulate run.drd 'simulator 4'
+simulate run.drd
 "$drd" log --json --all run.drd >events
 sync=$(jq -r 'select(.kind == "fsync") | "\(.process)@\(.event | sub(".*@"; ""))"' events)
-simulate failed.drd 'simulator 4' "event $sync fail 5"
+simulate failed.drd "event $sync fail 5"
 grep -q '^fsync-failed' lines || wrong "the step has missed the sync at $sync"
 for event in "$("$drd" log --kind fsync run.drd)" "$("$drd" log --kind write --grep dsync run.drd)"; do
     rm -f ./*-0.drd

@@ -71,26 +71,22 @@ int main(int argc, char **argv)
 END
 cc -O1 -o yields yields.c -pthread
 
-# requests VERSION WORDS...: sets `took`, in simulated ms, and `yields`.
+# requests WORDS...: sets `took`, in simulated ms, and `yields`.
 requests() {
-    printf 'simulator %s\nloops timed\n' "$1" >plan
-    shift
+    echo 'loops timed' >plan
     expect 0 "$drd" simulate --seed 1 --plan plan -o run.drd -- ./yields "$@"
     read -r took yields <out
 }
 
 for words in '3 3 0 0' '200 200 0 0' '-1 -1 0 0' '0 -1 0 500000' '3 3 1 500000'; do
     # shellcheck disable=SC2086
-    requests 4 $words
+    requests $words
     [ "$took" -le 50 ] || wrong "$words: 500 requests took $took ms"
     [ "$yields" -le 20000 ] || wrong "$words: $yields yields"
 done
 
 mv out first
 expect 0 "$drd" replay run.drd
-DRD_SLOW=waits requests 4 3 3 1 500000
+DRD_SLOW=waits requests 3 3 1 500000
 cmp -s first out || wrong "the same seed gives another run"
-
-requests 3 3 3 0 0
-[ "$took" -gt 1000 ] || wrong "an old plan gives another run"
 leave

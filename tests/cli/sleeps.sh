@@ -62,7 +62,7 @@ for test in Flush EitherCopy; do
     eval "expect 1 \"\$drd\" $reproduce"
 done
 # About one seed in 20 makes a recording fail.
-expect 1 "$drd" record --chaos --seed 25 --until-failure --runs 1000 -- ./t -test.run Flush
+expect 1 "$drd" record --chaos --seed 25 --until failure --runs 1000 -- ./t -test.run Flush
 expect 0 "$drd" replay @
 
 simulate 0 'holds short 2\nlines all' ./t -test.run Ticks

@@ -79,12 +79,11 @@ expect 2 "$drd" verify -j 1 run.drd
 says 'NOT SEEN .* runs do not count: DRD saw no Raft node'
 
 # Version 0.2.0 saved no needs.
-grep -v '^needs' case.verify >old.verify
-expect 2 "$drd" verify -j 1 old.verify
-build "$lines"
-expect 0 "$drd" verify -j 1 old.verify
+grep -Ev '^(needs|release|situation)' case.verify >old.verify
+expect 2 "$drd" verify -j 1 -n 2 old.verify
+says 'NOT SEEN .* runs do not count: DRD saw no Raft node'
 sed 's/^needs .*/needs nodes=many/' case.verify >bad.verify
-refuse 129 '*bad.verify: line 3: needs: *' "$drd" verify -j 1 bad.verify
+refuse 129 '*bad.verify: line 4: needs: *' "$drd" verify -j 1 bad.verify
 
 # ---- The project's own probe file ----
 

@@ -126,7 +126,7 @@ expect 1 env -C elsewhere "$drd" verify ../cases -n 2 --junit ../junit.xml
 says '^4 cases: 1 cured, 1 failing, 1 unknown, 1 could not be run'
 /usr/bin/python3 -c 'import xml.etree.ElementTree as tree
 kinds = sorted(case[0].tag for case in tree.parse("junit.xml").iter("testcase"))
-assert kinds == ["error", "failure", "skipped", "system-out"], kinds' || wrong "JUnit"
+assert kinds == ["error", "error", "failure", "system-out"], kinds' || wrong "JUnit"
 rm -r cases/more
 expect 125 "$drd" verify cases -n 2 --json
 valid 'sorted(c["result"] for c in cases) == ["cured", "error", "unknown"]'

@@ -25,7 +25,7 @@ echo "sleep lease_test.go:$line 1 0.02" >late.plan
 echo "clock 0.985" >clock.plan
 expect 1 "$drd" simulate --plan late.plan -o revoke.drd -- ./old.test -test.run '^TestRevoke$'
 expect 1 "$drd" simulate --plan clock.plan -o expiry.drd -- ./old.test -test.run '^TestExpiry$'
-expect 1 "$drd" explore --until failure -j 1 --holds none -- ./old.test -test.run '^TestRandomID$'
+expect 1 "$drd" explore --until failure -j 1 --chaos none -- ./old.test -test.run '^TestRandomID$'
 expect 0 "$drd" tag id @
 rm old.test
 sed 's|// WAIT|holders = 7|' "$here/verify/lease_test.go" >lease_test.go

@@ -39,7 +39,7 @@ int main(void)
 }
 END
 cc -g -pthread -o race race.c
-expect 1 "$drd" explore -j 1 --runs 60 --holds short --until failure -- ./race
+expect 1 "$drd" explore -j 1 --runs 60 --chaos short --until failure -- ./race
 start=$("$drd" log --all --no-pager @ | awk '/ clone/ { print $1; exit }')
 expect 1 "$drd" whatif -j 1 --seeds 12 --from "$start" -o . --json @
 jq -e '.unchanged | .passed > 0 and .failed > 0 and .violated == 0' out >/dev/null || wrong "the seeds rule out no luck"

@@ -45,12 +45,4 @@ talks jraft
 grep -q 'applies index 2 ' "$run.log" && ! grep -q 'applies index 1 ' "$run.log" || fail "jraft: wrong applies"
 grep -q 'restores its state from a snapshot' "$run.log" || fail "jraft: no restore"
 
-# The breakpoints for applies would change the run of an older plan.
-echo 'simulator 3' >"$dir/old.plan"
-"$drd" simulate --jvm --plan "$dir/old.plan" --limit 300 -o "$dir/old.drd" -- java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
-    -Djava.io.tmpdir="$dir" -cp "$dir/classes:$jars/*" Scene jraft "$PORT" "$dir/old" healthy >"$dir/old.out" 2>&1 ||
-    fail "jraft failed with an old plan"
-"$drd" log --kind mark "$dir/old.drd" >"$dir/old.log"
-grep -q 'mark.* send' "$dir/old.log" && ! grep -q 'mark.* apply' "$dir/old.log" || fail "jraft: an old plan has other marks"
-
 talks ratis

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Saves what a release's own build makes, for tests/cli/compat_releases.sh.
-#   release_keep.sh BUILD NAME SIMULATOR     SIMULATOR is the newest version of that build's simulator
+#   release_keep.sh BUILD NAME
 set -eu
 build=$(cd "$1" && pwd)
 releases=$(cd "$(dirname "$0")/../compat/releases" && pwd)
@@ -12,18 +12,20 @@ work=$(mktemp -d /tmp/release.XXXXXX)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 export TMPDIR="$work" DRD_SPOOL_BASE="$work" XDG_CACHE_HOME="$work/cache"
-installation_make "$build" bin
+mkdir bin
+cp "$build/service.model" bin
+for program in drd drd_loader drd_workload libdrd_shim.so; do
+    strip --strip-debug -o "bin/$program" "$build/$program"
+done
 service_make "$releases"
 mkdir -p "$kept"
 
 # These are the settings of a search. Only the power failure loses a write.
-printf '%s\n' "simulator $3" 'delays 3' 'files 3' 'loops timed' 'counter timed' 'interfaces listed' 'syncs all' workload \
+printf '%s\n' 'delays 3' 'files 3' 'loops timed' 'counter timed' workload \
     'at 8 cut a b' 'at 9 heal' 'at 10 kill b' 'at 11 restart b' >"$kept/passes.plan"
 { cat "$kept/passes.plan" && printf '%s\n' 'at 12 crash a' 'at 13 restart a'; } >"$kept/fails.plan"
-for name in passes fails; do
-    result_print bin/drd "$kept/$name.plan" $name.drd >"$kept/$name.txt"
-done
-tools_print >"$kept/tools.txt"
+plan_run bin/drd "$kept/passes.plan" passes.drd
+! plan_run bin/drd "$kept/fails.plan" fails.drd || exit 1
 
 cp -R "$releases/rivals.c" "$releases/../../../include" .
 cc -g -Iinclude -static -nostdlib -fno-stack-protector -e begin -o rivals rivals.c

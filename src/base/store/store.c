@@ -24,6 +24,7 @@
 #include "util/monotonic.h"
 #include "util/search.h"
 #include "util/text.h"
+#include "util/version.h"
 
 /* docs/dev/trace-format.md explains every column. */
 static const char schema[] =
@@ -486,6 +487,13 @@ bool store_fact(struct store *s, const char *key, char *out, size_t size)
         snprintf(out, size, "%s", text);
     free(text);
     return found;
+}
+
+bool store_is_of_other_release(struct store *s)
+{
+    char made_by[VERSION_SIZE] = "";
+    store_fact(s, "drd_version", made_by, sizeof made_by);
+    return strcmp(made_by, version_full()) != 0;
 }
 
 bool store_times_sleeps(struct store *s)

@@ -41,9 +41,11 @@ const char *store_path(const struct store *s);
 bool store_fact_set(struct store *s, const char *key, const char *value, struct drd_error *e);
 /* Copies the value into out[size]; returns false with e untouched if there is none. */
 bool store_fact(struct store *s, const char *key, char *out, size_t size);
-#define STORE_TIMED_SLEEPS_FACT "timed_sleeps" /* of a simulated run, from `simulator 4` on */
+#define STORE_TIMED_SLEEPS_FACT "timed_sleeps" /* of a simulated run, from 0.3.0 on */
 bool store_times_sleeps(struct store *s); /* A sleep has the time at which it ended. False: at which it began. */
-/* The same of any length, to be freed; "" if there is none. */
+/* Another build of DRD made the run, so its seed and plan may give another run today. */
+bool store_is_of_other_release(struct store *s);
+/* A fact of any length, to be freed; "" if there is none. */
 char *store_fact_text(struct store *s, const char *key);
 /* A fact that is a time, such as "started", in ms since 1970; 0 if there is none. */
 int64_t store_fact_time(struct store *s, const char *key);

@@ -13,10 +13,6 @@
 /* prctl(JAVA_THROW_CALL, name, its length): an exception of this class was made. The record's output has the name.
  * If the result is 1, a second call may pass a thread dump in the JVM's format. That text begins with a quote. */
 #define JAVA_THROW_CALL 0x44524403
-/* prctl(JAVA_PLACES_CALL) says which places of the shipped files get breakpoints: messages from `simulator 1` on, and
- * applies from `simulator 4` on. It has no record, because an older plan may name events by their numbers. */
-#define JAVA_PLACES_CALL 0x44524404
-enum java_places { JAVA_PLACES_STATE, JAVA_PLACES_MESSAGES, JAVA_PLACES_APPLIES };
 #define JAVA_STACK_MOST 4096 /* bytes, with the NUL */
 #define JAVA_STACK_FIELD 5   /* of the TRACE_HOLD of a sleep */
 

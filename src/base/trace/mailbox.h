@@ -154,27 +154,24 @@ struct mailbox {
     uint32_t polls_briefly;   /* the plan's `polls brief` */
     uint64_t report_every;    /* bytes: MAIL_ALLOCATED; 0: never */
     struct lease_threads threads; /* of the thread that runs */
-    uint32_t decodes_counter;     /* from the plan's `simulator 1` on: "counter" in trace/record.h */
+    uint32_t decodes_counter;     /* retired: see below */
     uint32_t polls_gap;           /* ns that a polling loop may pause and still be remembered */
-    uint32_t notes_java_locks; /* from `simulator 2` on: see JAVA_THROW_CALL */
-    uint32_t paces_work;       /* from `simulator 2` on: shim/spin.c */
-    uint32_t keeps_faults;     /* from `simulator 3` on: handler_reset in shim/signals.c */
-    uint32_t spares_workload;  /* from `simulator 3` on: holds_begin in shim/hold_choice.c */
-    uint32_t stamps_waits;     /* from `simulator 4` on: a wait that took time is followed by a TRACE_TIME */
-    uint32_t slow_read;        /* from `simulator 4` on: ns that some clock reads in a row take longer */
+    uint32_t notes_java_locks, paces_work, keeps_faults, spares_workload, stamps_waits; /* retired */
+    uint32_t slow_read;        /* ns that some clock reads in a row take longer */
     uint64_t clock_reads;      /* of all threads, so far */
     uint64_t computed;         /* ns that the running thread waits at its next clock read: simulate/calibration.h */
-    uint32_t counts_calls;     /* from `simulator 4` on: spin_gate_entered in shim/spin.c */
+    uint32_t counts_calls;     /* retired */
     uint32_t spin_rule;        /* with SPOOL_SPIN: enum spin_rule */
     uint64_t spin_computes;    /* likewise: ns since the thread's turn began */
     uint64_t thread_pointer;   /* with `registers` */
     struct spin_path spin_path;
-    uint32_t reads_java_applies; /* from `simulator 4` on: JAVA_PLACES_CALL in trace/java.h */
+    uint32_t reads_java_applies; /* retired */
 };
 _Static_assert(LEASE_WORDS >= MAILBOX_THREADS, "every thread may wait");
 
 /* `drd whatif` goes on from a recording with the loader that the run carries, which may be of an earlier DRD. So nothing here
- * moves or grows: what is new goes to the end of struct mailbox, and the simulator does without it. */
+ * moves or grows: what is new goes to the end of struct mailbox, and the simulator does without it. Only such a
+ * loader reads the retired fields, which are always 1. */
 _Static_assert(offsetof(struct mailbox, mail) == 131520 + 8 * MAILBOX_REGISTERS, "carried loaders look for their mail there");
 _Static_assert(sizeof(struct mail) == 4728, "carried loaders know mails of this size");
 _Static_assert(sizeof(struct lease) == 11440, "carried loaders know leases of this size");

@@ -132,8 +132,6 @@ enum trace_output {
  *   "gate"      str             "loader": DRD's own loader started the program. In runs of the first release "dispatch" or "seccomp"
  *   "outputs" int               where descriptors lead, see enum trace_output. Not there: 1 and 2 alone, to where the command's did
  *   "sandbox" int               enum spool_sandbox: the program's own seccomp filter, inherited
- *   "counter" str               "decoded": each rdtsc that the decoder finds is recorded. Not there: only those in known idioms
- *   "jvm" str                   "applies": JAVA_PLACES_CALL in trace/java.h gives JAVA_PLACES_APPLIES
  *   "ignored" "blocked" int     signal sets inherited, bit n-1 = signal n
  *   "argv" "env" array of str   (in the order found; "env" holds DRD's own variables too: replay needs them)
  *   "stack_limit" int           soft RLIMIT_STACK in bytes, -1 unlimited: it moves the addresses

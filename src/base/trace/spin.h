@@ -8,7 +8,7 @@
 /* What a probe takes for a wait. A loop whose whole state repeats always counts, and each of SPIN_KNOWN to SPIN_REGULAR
  * also accepts what the one before it accepts. A loop's path is the sequence of its instructions. */
 enum spin_rule {
-    SPIN_SHORT,   /* a short loop in which no branch depends on what changes; the only rule before `simulator 4` */
+    SPIN_SHORT,   /* a short loop in which no branch depends on what changes; the only rule for Go and a JVM */
     SPIN_KNOWN,   /* a path in which the process has waited before */
     SPIN_STEADY,  /* a path that repeats, and in which the values that branches test repeat too */
     SPIN_REGULAR, /* any path that repeats, although a counter may end it */

@@ -91,18 +91,6 @@ static bool choice_has(const char *choices, const char *value)
     return false;
 }
 
-/* The word of `choices` that `value` stands for. NULL: there is none. */
-static const char *choice_find(const char *choices, const char *value)
-{
-    static const char *const synonyms[][2] = {{"failures", "failure"}, {"all", "always"}};
-    if (choice_has(choices, value))
-        return value;
-    for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++)
-        if (!strcmp(value, synonyms[i][0]) && choice_has(choices, synonyms[i][1]))
-            return synonyms[i][1];
-    return NULL;
-}
-
 /* getopt takes an optional value only after "=". The next word is the value too, if it is one of the choices. */
 static const char *optional_value(const struct args_option *o, int row, int argc, char **argv)
 {
@@ -204,8 +192,8 @@ static bool option_store(const struct args_option *o, const char *value, struct 
         return list_add(o->target, value, e);
     case ARGS_CHOICE:
     case ARGS_OPTIONAL_CHOICE:
-        if (choice_find(o->argument, value)) {
-            *(const char **)o->target = choice_find(o->argument, value);
+        if (choice_has(o->argument, value)) {
+            *(const char **)o->target = value;
             return true;
         }
         return error_set(e, DRD_EXIT_USAGE, "--%s takes %s, not '%s'", o->name, o->argument, value);

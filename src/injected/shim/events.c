@@ -124,13 +124,6 @@ HOT bool event_call(const struct call *call, long *result)
         *result = 0;
         return true;
     }
-    if (call->nr == SYS_prctl && (uint32_t)a[0] == JAVA_PLACES_CALL) {
-        /* Messages came with the same version as the decoder. A replay has both flags from the START record. */
-        *result = tsc_is_decoded ? JAVA_PLACES_MESSAGES : JAVA_PLACES_STATE;
-        if (java_reads_applies)
-            *result = JAVA_PLACES_APPLIES;
-        return true;
-    }
     uint64_t mark[6]; /* kind, a, b, c, text, length */
     if (call->nr != SYS_prctl || (uint32_t)a[0] != DRD_MARK_CALL)
         return false;

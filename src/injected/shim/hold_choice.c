@@ -83,7 +83,7 @@ void holds_begin(void)
 {
     /* A seed selects places by their lines or addresses, and all processes share one budget. So delays in DRD's own
      * client would give another run with each build of DRD. */
-    if (simulated && simulated->spares_workload && text_equal(text_base_name(loader_program_path()), "drd_workload"))
+    if (simulated && text_equal(text_base_name(loader_program_path()), "drd_workload"))
         return;
 
     char path[600];

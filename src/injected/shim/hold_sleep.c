@@ -10,7 +10,6 @@
 #define LINES 16384
 #define PASSAGES 8192
 #define LOGGED_GROWTH 16    /* of both tables, when all lines are counted */
-#define SHORTEST_WAIT 50000 /* ns */
 #define PROBES 32
 #define TESTS 8
 #define G_SAVED_STACK 56 /* offset of runtime.g.sched.sp */
@@ -118,9 +117,6 @@ void sleeps_begin(void)
         return;
 
     state.program = points_load();
-    /* drd shrink needs the times, and only Go reads the clock all the time. */
-    if (simulated && !simulated->stamps_waits && !state.program->is_go)
-        stream_stamp_most = SHORTEST_WAIT;
     for (uint32_t i = 0; i < schedule->sleeps; i++) {
         const uint32_t key = schedule->sleep[i].key;
         schedule_report(&schedule->sleep_state[i], points_have(key) ? SCHEDULE_PLACED : SCHEDULE_UNPLACED);

@@ -43,7 +43,6 @@ bool holds_trapped(ucontext_t *frame); /* false: the breakpoint is not ours */
 
 /* hold_sleep.c: when to sleep */
 struct point;
-extern uint64_t stream_stamp_most; /* stream.c: a wait of more ns always gets a TRACE_TIME */
 void sleeps_begin(void);           /* at the first call of a process */
 bool sleep_is_mine(const struct schedule_sleep *s);
 void sleeps_test_begins(const ucontext_t *frame, uintptr_t function);

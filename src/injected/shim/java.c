@@ -95,8 +95,7 @@ static long now_answer(const struct call *call)
 bool java_answer(const struct call *call, long *result)
 {
     struct java_request request;
-    const bool notes_locks = !simulated || simulated->notes_java_locks;
-    *result = (int)call->arg[0] == JAVA_THROW_CALL ? notes_locks : -EFAULT;
+    *result = (int)call->arg[0] == JAVA_THROW_CALL ? 1 : -EFAULT;
     if (!request_read(call, &request))
         return true;
 

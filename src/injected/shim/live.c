@@ -487,11 +487,10 @@ static long live_brief(struct call *call)
 
 #define DRAFT_KEPT 128 /* bytes: calls that change their input have small ones */
 
-/* Simulated runs have stream_stamp_simulated. Before `simulator 4`, their events must keep the numbers that plans know them
- * by, and only a plan with sleeps asks for stamps. */
+/* Simulated runs have stream_stamp_simulated. */
 static void stamp(void)
 {
-    if (shim_world == WORLD_LIVE && (!simulated || stream_stamp_most < STAMP_INTERVAL))
+    if (shim_world == WORLD_LIVE && !simulated)
         stream_stamp(STAMP_INTERVAL);
 }
 

@@ -752,8 +752,6 @@ bool vdso_call(const struct call *call, long *result); /* a clock read that came
 int vdso_clock(int clock, struct timespec *ts); /* the real one */
 uint64_t vdso_coarse_now(void);                 /* CLOCK_MONOTONIC_COARSE in ns: a few instructions */
 extern bool tsc_trapped;
-extern bool tsc_is_decoded; /* "counter" in trace/record.h */
-extern bool java_reads_applies; /* "jvm" there */
 
 /* arch/: what only one kind of processor has */
 void thread_self_set(const void *slot);        /* of the calling thread; NULL: it is nobody's */

@@ -75,7 +75,7 @@ static void handler_reset(int signo)
 {
     const struct kernel_sigaction standard = {SIG_DFL, SA_RESTORER, shim_restorer, 0};
     const bool is_ours = signo == SIGSYS || signo == SIGSEGV || signo == SIGBUS || signo == SIGTRAP;
-    const bool is_kept = signo == SIGILL || signo == SIGFPE || (is_ours && (!simulated || simulated->keeps_faults));
+    const bool is_kept = signo == SIGILL || signo == SIGFPE || is_ours;
     signal_actions[signo].handler = SIG_DFL;
     simulated_dispositions();
     if (FATAL & BIT(signo))

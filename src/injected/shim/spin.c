@@ -154,7 +154,7 @@ void spin_called(void)
 
 void spin_gate_entered(void)
 {
-    if (!simulated->counts_calls || process_vfork_child)
+    if (process_vfork_child)
         return;
     if (++calls.count < (calls.have_waited ? CALLS_LATER : CALLS_AT_FIRST) && !calls.are_overdue)
         return;
@@ -198,7 +198,7 @@ void spin_heap_grows(uint64_t size)
  * at most, because a test may ask for collections. */
 static void work_pace(void)
 {
-    if (!simulated->paces_work || !work.period)
+    if (!work.period)
         return;
 
     const uint64_t before = is_working() ? work.reads : READS_POLLING;

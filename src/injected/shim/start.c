@@ -18,8 +18,6 @@ unsigned shim_slow;
 static char *const *arguments;
 static const Elf64_auxv_t *auxiliary;
 struct cpuid_table cpuid_answers;
-bool tsc_is_decoded;
-bool java_reads_applies;
 
 const char *environment_get(const char *name)
 {
@@ -424,7 +422,7 @@ static bool start_record(uint32_t parent, bool same_pid, uint64_t ignored, uint6
     if (!stream_reserve(bytes))
         return false;
     const int64_t outputs = outputs_told(stream.slot);
-    const uint32_t pairs = 26u + (outputs != OUTPUTS_USUAL) + tsc_is_decoded + java_reads_applies + !simulated;
+    const uint32_t pairs = 26u + (outputs != OUTPUTS_USUAL) + !simulated;
     uint8_t *p = pack_map_header(pack_int(pack_array_header(stream.at, is_linking ? 3 : 2), TRACE_START), pairs);
     p = put_common(p, "exec", parent, same_pid);
     p = put_pair(put_pair(p, "exe", exe), "program", program);
@@ -440,10 +438,6 @@ static bool start_record(uint32_t parent, bool same_pid, uint64_t ignored, uint6
     p = put_int(p, "sandbox", sandbox_kind());
     if (outputs != OUTPUTS_USUAL)
         p = put_int(p, "outputs", outputs);
-    if (tsc_is_decoded)
-        p = put_pair(p, "counter", "decoded");
-    if (java_reads_applies)
-        p = put_pair(p, "jvm", "applies");
     begun.end = put_pair(p, "gate", "loader");
     return true;
 }
@@ -569,8 +563,6 @@ static bool start_live(void)
     slot->sandbox = sandbox_kind();
     shim_world = WORLD_LIVE;
     const bool is_linking = loader_has_linker();
-    tsc_is_decoded = !simulated || simulated->decodes_counter;
-    java_reads_applies = !simulated || simulated->reads_java_applies;
     cpuid_answers_set(stream.run->cpuid.leaf, stream.run->cpuid.count * sizeof *cpuid_answers.leaf);
     if (!stream_live_open(number) || !start_record(from.parent, from.same_pid, ignored, blocked, is_linking))
         return false;
@@ -675,10 +667,6 @@ static void start_read(struct recorded_start *s)
             s->blocked = (uint64_t)value.value;
         else if (key_is(&key, "sandbox"))
             sandbox_inherited((uint32_t)value.value);
-        else if (key_is(&key, "counter"))
-            tsc_is_decoded = true;
-        else if (key_is(&key, "jvm"))
-            java_reads_applies = true;
         else if (key_is(&key, "outputs"))
             outputs_begin(value.value);
         else if (key_is(&key, "exe") && value.type == UNPACK_STR)

@@ -477,8 +477,6 @@ HOT bool stream_put(enum trace_code code, unsigned fields, ...)
     return true;
 }
 
-uint64_t stream_stamp_most = UINT64_MAX;
-
 static uint64_t time_known(void)
 {
     return stream.time > stream.clock ? stream.time : stream.clock;
@@ -489,7 +487,7 @@ static uint64_t time_known(void)
 HOT void stream_stamp(uint64_t interval)
 {
     uint64_t now = monotonic_now(), known = time_known();
-    if (now - known <= interval && now - known <= stream_stamp_most)
+    if (now - known <= interval)
         return;
     uint64_t delta = now - stream.time;
     stream.time = now;
@@ -501,7 +499,7 @@ HOT void stream_stamp(uint64_t interval)
 
 HOT void stream_stamp_simulated(enum stamp_place place)
 {
-    if (!simulated->stamps_waits || stream.is_linking || simulated->now <= time_known() + SIMULATED_LAG_MOST)
+    if (stream.is_linking || simulated->now <= time_known() + SIMULATED_LAG_MOST)
         return;
     const uint64_t delta = simulated->now - stream.time;
     if (stream_put(TRACE_TIME, place == STAMP_BETWEEN_CALLS ? 2 : 1, (int64_t)delta, (int64_t)1))

@@ -80,8 +80,7 @@ static void steps_find(struct diff_setup *s, int side, const struct plan *own, c
     size_t actions = 0;
     for (size_t i = 0; i < other->count + own->count; i++) {
         struct plan_step *step = i < other->count ? &other->step[i] : &own->step[i - other->count];
-        char *line = plan_text(&(struct plan){step, 1});
-        line[strcspn(line, "\n")] = '\0';
+        char *line = plan_line(step);
         if (i < other->count)
             map_put(&known, map_text_key(line), step);
         const bool is_setting = plan_is_setting(step) && step->kind != PLAN_SLEEP;

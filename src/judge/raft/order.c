@@ -11,7 +11,7 @@
 #include "util/text.h"
 
 #define RECORDED_LAG_NS 2000000 /* the shim's STAMP_INTERVAL */
-#define SIMULATED_LAG_NS 50000  /* the same, from `simulator 4` on */
+#define SIMULATED_LAG_NS 50000  /* the same, from 0.3.0 on */
 #define LATE_LINE_NS 50000000   /* A node may show its step after it has sent the message: see WATCH_STEP_NS. */
 
 enum news { NEWS_OF_TERM, NEWS_OF_ENTRY, NEWS_KINDS };

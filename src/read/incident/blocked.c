@@ -40,7 +40,7 @@ struct thread_call {
     struct flow_at at;
     char *target;     /* the path or address in its arguments; NULL: none */
     uint64_t known;   /* ns: the time of its latest event that is no time stamp */
-    bool has_waited;  /* since `known`; before `simulator 4`, a wait may have no stamp */
+    bool has_waited;  /* since `known`; in a simulated run before 0.3.0, a wait may have no stamp */
     bool has_written; /* since the recorder last interrupted it */
     struct processor_time used;
 };

@@ -136,7 +136,7 @@ static void see_sync(struct collector *c, const struct store_process *p, const s
     const struct flow_file *file = has_descriptor ? flow_lookup(c->flow, p->number, event->argument[0]).file : NULL;
     uint64_t duration = begin && at.time > begin ? at.time - begin : 0;
 
-    /* Before `simulator 4`, no stamp follows a sleep. The sync then took no longer than its disk was made to take. */
+    /* In a run before 0.3.0, no stamp follows a sleep. The sync then took no longer than its disk was made to take. */
     if (clock->is_stamp ? clock->was_stale : clock->is_stale) {
         const struct incident *slow = faults_of_disk(c, p, FAULT_DISK_SLOW);
         const uint64_t most = slow ? slow->duration : 0;

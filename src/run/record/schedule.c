@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <uv.h>
@@ -18,7 +17,7 @@ struct schedule_server {
     bool (*list_lines)(const char *path, bool has_paths, int output);
     bool (*find_sites)(const char *path, struct inside_sites *out);
     bool (*find_settings)(const char *path, struct lowering *out);
-    const char *spool, *unlisted;
+    const char *spool;
     uv_thread_t thread;
     bool has_paths;
     bool ends;
@@ -51,15 +50,6 @@ static void settings_share(const struct schedule_server *s, const char *program,
     s->shared->lowerings++;
 }
 
-static bool is_unlisted(const struct schedule_server *s, const char *program)
-{
-    struct stat asked;
-    struct stat unlisted;
-    if (!s->unlisted || stat(program, &asked) || stat(s->unlisted, &unlisted))
-        return false;
-    return asked.st_dev == unlisted.st_dev && asked.st_ino == unlisted.st_ino;
-}
-
 static void object_answer(const struct schedule_server *s, uint32_t number)
 {
     struct schedule_object *o = &s->shared->object[number];
@@ -70,7 +60,7 @@ static void object_answer(const struct schedule_server *s, uint32_t number)
 
     const int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     struct schedule_lines head = {0};
-    if (fd >= 0 && (is_unlisted(s, program) || !s->list_lines(program, s->has_paths, fd)))
+    if (fd >= 0 && !s->list_lines(program, s->has_paths, fd))
         unlink(path);
     else if (fd >= 0 && pread(fd, &head, sizeof head, 0) == sizeof head)
         s->shared->has_project_lines |= head.project_points != 0;
@@ -151,7 +141,6 @@ struct schedule_server *schedule_server_create(const struct schedule_options *op
                                       .find_sites = options->find_sites,
                                       .find_settings = options->find_settings,
                                       .spool = spool,
-                                      .unlisted = options->unlisted,
                                       .has_paths = options->has_paths};
         shared_fill(shared, options);
         if (!uv_thread_create(&s->thread, serve, s))

@@ -19,7 +19,6 @@ struct schedule_options {
     bool has_inside, has_inside_seed; /* trace/inside.h */
     uint64_t inside_seed;
     const char *visit_log; /* the absolute path of an empty struct visit_log; may be NULL */
-    const char *unlisted;  /* the path of a program that counts as having no lines; may be NULL */
     /* Writes the struct schedule_lines of an ELF file. */
     bool (*list_lines)(const char *path, bool has_paths, int output);
     bool (*find_sites)(const char *path, struct inside_sites *out); /* with `has_inside`; may be NULL */

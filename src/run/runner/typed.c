@@ -109,15 +109,6 @@ bool typed_is_service(char *const *command)
     return is_workload && command[1] && text_is(command[1], "service") && command[2];
 }
 
-long typed_service_version(char *const *command)
-{
-    for (; *command; command++) {
-        if (text_starts(*command, TYPED_SERVICE_VERSION))
-            return strtol(*command + strlen(TYPED_SERVICE_VERSION), NULL, 10);
-    }
-    return 0;
-}
-
 char *typed_service_text(char *const *command)
 {
     char *const *procfile = command;
@@ -133,7 +124,7 @@ char *typed_service_text(char *const *command)
     for (char *const *word = command + 2; word < procfile - is_script; word++) {
         if (words_listed("--put --get --client --address --linearizable", *word, strlen(*word))) {
             fprintf(out, "%s%s", ftell(out) ? " " : "", *word);
-        } else if (!text_starts(*word, "--for=") && !text_starts(*word, TYPED_SERVICE_VERSION)) {
+        } else if (!text_starts(*word, "--for=") && !text_starts(*word, "--version=")) {
             fputc(' ', out);
             text_shell(*word, out);
         }

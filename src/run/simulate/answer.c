@@ -92,8 +92,7 @@ static long answered(struct machine *m, struct task *t)
 {
     struct plan_step *read = t->nr == SYS_read || t->nr == SYS_pread64 ? step_of(t, PLAN_READ) : NULL;
     const enum file_step step = model_aim_step_of(m, t);
-    const bool is_sync = m->version >= SIMULATOR_LINUX ? step & FILE_STEP_SYNC : step == FILE_STEP_SYNC;
-    const bool begins_sync = is_sync && t->deadline == NEVER;
+    const bool begins_sync = step & FILE_STEP_SYNC && t->deadline == NEVER;
     long result = anybody(m, t);
     if (step && (result >= 0 || begins_sync)) /* A sync counts twice, so that faults also come during it. */
         model_aim_step(m);

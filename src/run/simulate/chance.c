@@ -70,22 +70,22 @@ static uint64_t seed_of(const struct machine *m, enum chance_kind kind)
 }
 
 /* Neighbouring numbers would give one stream, shifted by one draw, because chance_init multiplies them by the step of
- * the generator. `first` keeps its stream, so that most runs stay as they were. */
-static uint64_t stream_spread(const struct machine *m, uint64_t stream, uint64_t first)
+ * the generator. One stream, `first`, needs no spreading. */
+static uint64_t stream_spread(uint64_t stream, uint64_t first)
 {
-    return m->version >= SIMULATOR_INDEPENDENT && stream != first ? splitmix_next(&stream) : stream;
+    return stream != first ? splitmix_next(&stream) : stream;
 }
 
-void chance_seeded(const struct machine *m, struct chance *c, uint64_t seed, enum chance_stream stream)
+void chance_seeded(struct chance *c, uint64_t seed, enum chance_stream stream)
 {
-    chance_init(c, seed, stream_spread(m, stream, STREAM_TURNS));
+    chance_init(c, seed, stream_spread(stream, STREAM_TURNS));
 }
 
 void chance_named(struct machine *m, struct chance *c, enum chance_kind kind, const char *a, const char *b)
 {
     uint64_t key = text_hash(text_hash(0xcbf29ce484222325ull + kind, a), b) | 1;
     c->state = seed_of(m, kind) * 0x2545f4914f6cdd1dull ^ key;
-    c->state = chance_next(c) + stream_spread(m, ordinal_next(m, key), 0) * 0x9e3779b97f4a7c15ull;
+    c->state = chance_next(c) + stream_spread(ordinal_next(m, key), 0) * 0x9e3779b97f4a7c15ull;
     chance_next(c);
 }
 
@@ -118,7 +118,7 @@ void chance_restart(struct machine *m, uint64_t seed)
 {
     m->seed = seed;
     m->schedule = NULL;
-    chance_seeded(m, &m->turns, seed, STREAM_TURNS);
+    chance_seeded(&m->turns, seed, STREAM_TURNS);
     if (m->ordinals)
         memset(m->ordinal, 0, m->ordinal_capacity * sizeof *m->ordinal);
     m->ordinals = 0;

@@ -35,7 +35,7 @@ enum chance_kind { CHANCE_CONNECTION = 1, CHANCE_DATAGRAMS, CHANCE_NUMBERS, CHAN
 /* The streams that follow from a seed alone. Saved plans depend on the numbers. */
 enum chance_stream { STREAM_TURNS = 1, STREAM_FILE_TIMES, STREAM_DAMAGED_FILE = 0x64, STREAM_DAMAGED_PLACE, STREAM_STRIKE = 0x73 };
 
-void chance_seeded(const struct machine *m, struct chance *c, uint64_t seed, enum chance_stream stream);
+void chance_seeded(struct chance *c, uint64_t seed, enum chance_stream stream);
 
 /* The next stream of chance of this kind between or of those named. */
 void chance_named(struct machine *m, struct chance *c, enum chance_kind kind, const char *a, const char *b);

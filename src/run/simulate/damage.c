@@ -115,7 +115,7 @@ static uint64_t file_damage(struct machine *m, uint32_t node, const struct candi
 {
     struct inode *i = file->inode;
     struct chance c;
-    chance_seeded(m, &c, (uint64_t)f->value,
+    chance_seeded(&c, (uint64_t)f->value,
                   STREAM_DAMAGED_PLACE); /* The place is the same with and without the file's name. */
     uint64_t at = next_used(i, chance_below(&c, file->size));
     if (f->has_offset && f->offset < file->size)
@@ -163,7 +163,7 @@ bool damage_do(struct machine *m, uint32_t node, struct fault *f, struct drd_err
                          all.is_thorough ? "written" : "synced", *f->file ? "a file named " : "any file", f->file);
 
     struct chance c;
-    chance_seeded(m, &c, (uint64_t)f->value, STREAM_DAMAGED_FILE);
+    chance_seeded(&c, (uint64_t)f->value, STREAM_DAMAGED_FILE);
     const struct candidate *file =
         all.is_thorough ? candidate_by_family(&all, &c) : &all.file[chance_below(&c, all.count)];
     const uint64_t offset = file_damage(m, node, file, f);

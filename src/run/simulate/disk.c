@@ -56,10 +56,7 @@ static bool takes_its_time(struct machine *m, struct task *t)
     if (m->follow)
         return false;
     const bool waits = !task_times_out(m, t, t->deadline == NEVER ? disk_time(m, t->process) : 0);
-    if (m->version >= SIMULATOR_LINUX)
-        disk_wait_blocks_signals(t, waits);
-    else if (m->delays_all_syncs)
-        disk_wait_blocks_signals(t, waits && m->node[t->process->node].disk.slow);
+    disk_wait_blocks_signals(t, waits);
     return waits;
 }
 
@@ -79,7 +76,7 @@ static long sync_file(struct machine *m, struct task *t)
     if (!is_durable)
         return -error;
     if (error) {
-        durable_sync_fail(m, f, t->process, t->sync, error);
+        durable_sync_fail(f, t->process, t->sync, error);
         return -error;
     }
     durable_sync_end(m, f->inode, t->process->node, t->sync);
@@ -90,7 +87,7 @@ void disk_call_fails(struct machine *m, struct task *t, int error)
 {
     struct file *f = t->nr == SYS_fsync || t->nr == SYS_fdatasync ? file_of(t, t->arg[0]) : NULL;
     if (f && f->inode)
-        durable_sync_fail(m, f, t->process, (struct sync){0}, error);
+        durable_sync_fail(f, t->process, (struct sync){0}, error);
     else if (t->nr == SYS_syncfs)
         durable_sync_all_fail(m, t->process, error);
 }
@@ -99,7 +96,7 @@ static long sync_all(struct machine *m, struct task *t)
 {
     if (takes_its_time(m, t))
         return ANSWER_WAIT;
-    const int error = m->version >= SIMULATOR_LINUX && t->nr == SYS_syncfs ? disk_refuses(m, t, false) : 0;
+    const int error = t->nr == SYS_syncfs ? disk_refuses(m, t, false) : 0;
     if (error)
         durable_sync_all_fail(m, t->process, error);
     else
@@ -110,7 +107,7 @@ static long sync_all(struct machine *m, struct task *t)
 static long sync_mapping(struct machine *m, struct task *t)
 {
     const struct span addresses = {(uint64_t)t->arg[0], (uint64_t)t->arg[0] + (uint64_t)t->arg[1]};
-    if (m->version < SIMULATOR_LINUX || !(t->arg[2] & MS_SYNC) || !t->arg[1])
+    if (!(t->arg[2] & MS_SYNC) || !t->arg[1])
         return 0;
     return takes_its_time(m, t) ? ANSWER_WAIT : mappings_sync(m, t->process, addresses);
 }
@@ -155,7 +152,7 @@ static long operation_sync(struct machine *m, struct task *t, struct file *f)
     const int error = disk_refuses(m, t, false);
     if (!error)
         return -durable_sync_error(f, t->process);
-    durable_sync_fail(m, f, t->process, (struct sync){0}, error);
+    durable_sync_fail(f, t->process, (struct sync){0}, error);
     return -error;
 }
 
@@ -305,8 +302,7 @@ static bool is_destroyed(const struct task *t)
 
 static long context_end(struct machine *m, struct task *t)
 {
-    if (m->version >= SIMULATOR_ENDINGS)
-        map_put(&destroyed, context_key(t), &destroyed);
+    map_put(&destroyed, context_key(t), &destroyed);
     for (struct operation **at = &operations; *at;) {
         struct operation *o = *at;
         if (o->context != (uint64_t)t->arg[0]) {
@@ -315,8 +311,7 @@ static long context_end(struct machine *m, struct task *t)
         }
         *at = o->next;
         machine_forget(m, o);
-        if (m->version >= SIMULATOR_ENDINGS) /* Linux cannot cancel a file's operation, and waits for it. */
-            operation_done(m, o);
+        operation_done(m, o); /* Linux cannot cancel a file's operation, and waits for it. */
         if (o->sync)
             tree_let_go(m, o->sync);
         if (o->tells)

@@ -59,21 +59,7 @@ static bool needs_disk(struct machine *m, struct task *t)
 /* During dynamic linking, the loader writes files in memory for ld.so (loader/functions.c). It does not ask twice. */
 static bool is_of_loader(struct machine *m, const struct task *t)
 {
-    return m->version >= SIMULATOR_ENDINGS && t->nr == SYS_pwrite64 && !task_mail(m, t)->stream;
-}
-
-/* The calls that sync without being an fsync(2). */
-static bool syncs_too(struct task *t)
-{
-    const struct file *f = written_file(t);
-    const bool asks_for_sync = t->nr == SYS_pwritev2 && t->arg[5] & (RWF_DSYNC | RWF_SYNC);
-    return (f && (f->flags & O_DSYNC || asks_for_sync)) || (t->nr == SYS_msync && t->arg[2] & MS_SYNC);
-}
-
-/* From SIMULATOR_LINUX on, those calls always take the time of a sync. */
-static uint64_t sync_delay(const struct machine *m, const struct task *t)
-{
-    return m->delays_all_syncs && m->version < SIMULATOR_LINUX ? m->node[t->process->node].disk.slow : 0;
+    return t->nr == SYS_pwrite64 && !task_mail(m, t)->stream;
 }
 
 void disk_wait_until(struct machine *m, struct task *t, uint64_t time)
@@ -85,8 +71,7 @@ void disk_wait_until(struct machine *m, struct task *t, uint64_t time)
 
 bool disk_delays_write(const struct machine *m, const struct task *t, const struct file *f)
 {
-    const bool syncs_take_time = m->version >= SIMULATOR_LINUX || sync_delay(m, t);
-    return m->node[t->process->node].disk.stalls || (syncs_take_time && f->flags & O_DSYNC);
+    return m->node[t->process->node].disk.stalls || f->flags & O_DSYNC;
 }
 
 void disk_wait_blocks_signals(struct task *t, bool waits)
@@ -116,8 +101,6 @@ long disk_wait(struct machine *m, struct task *t)
         t->asked = machine_now(m); /* A sync takes its usual time from now on. */
         disk_wait_blocks_signals(t, false);
     }
-    if (!t->sync_done && sync_delay(m, t) && syncs_too(t))
-        disk_wait_until(m, t, machine_now(m) + sync_delay(m, t));
     if (!t->sync_done)
         return 0;
 

@@ -119,24 +119,24 @@ void durable_done(struct inode *i)
 
 /* On separate machines, each node would have its own copy of a cache such as __pycache__. So one node's power failure
  * must not tear a file that another node has opened. */
-void durable_open(const struct machine *m, struct file *f, const struct process *p)
+void durable_open(struct file *f, const struct process *p)
 {
     struct inode *i = f->inode;
     const uint32_t node = p->node;
     f->failed_syncs = i->failed_syncs;
     i->has_several_nodes |= node && i->node && node != i->node;
     const bool is_of_other_node = node && i->unsynced.is_dirty && node != i->node;
-    if (m->version >= SIMULATOR_LINUX && is_of_other_node)
+    if (is_of_other_node)
         durable_done(i);
 }
 
 /* False: no power failure can undo the change. */
-static bool change_begin(const struct machine *m, uint32_t node, struct inode *i)
+static bool change_begin(uint32_t node, struct inode *i)
 {
     struct unsynced *u = &i->unsynced;
-    if (m->version >= SIMULATOR_LINUX && node != i->node) /* A node loses only what it did itself. */
+    if (node != i->node) /* A node loses only what it did itself. */
         durable_done(i);
-    if (!node || !S_ISREG(i->mode) || (i->shared && m->version < SIMULATOR_LINUX))
+    if (!node || !S_ISREG(i->mode))
         return false;
     if (!u->is_dirty)
         u->size = i->size;
@@ -154,14 +154,12 @@ static uint64_t old_pages_end(const struct inode *i)
 static void write_note(struct machine *m, uint32_t node, struct inode *i, struct span span)
 {
     struct unsynced *u = &i->unsynced;
-    if (!change_begin(m, node, i))
+    if (!change_begin(node, i))
         return;
     journal_overtake_writes(m, i, span);
-    if (m->version >= SIMULATOR_LINUX && span.to > i->size && i->was_named)
+    if (span.to > i->size && i->was_named)
         journal_add_append(m, i);
     pages_make_dirty(&u->old, span, PAGE_WRITTEN);
-    if (u->is_watched && m->version < SIMULATOR_RUNTIMES) /* stores_find sees this write too. */
-        return;
     for (uint64_t number = span.from / FILE_PAGE; number * FILE_PAGE < MIN(span.to, old_pages_end(i)); number++) {
         const uint8_t *before = u->is_watched ? page_bytes(pages_find(&u->seen, number)) : page_now(i, number);
         pages_add(&u->old, number, u->generation, before);
@@ -204,7 +202,7 @@ static void content_copy(const struct inode *i, struct span span, struct file_pa
 
 void durable_map(struct machine *m, struct inode *i)
 {
-    if (m->version < SIMULATOR_LINUX || !i->was_named || !change_begin(m, m->asking->process->node, i))
+    if (!i->was_named || !change_begin(m->asking->process->node, i))
         return;
     if (!i->unsynced.is_watched)
         content_copy(i, WHOLE_FILE, &i->unsynced.seen);
@@ -240,11 +238,7 @@ void durable_resize(struct machine *m, struct inode *i, uint64_t size)
     if (!m->asking)
         return;
     const uint32_t node = m->asking->process->node;
-    if (m->version < SIMULATOR_LINUX) {
-        write_note(m, node, i, (struct span){MIN(size, i->size), MAX(size, i->size)});
-        return;
-    }
-    if (size == i->size || !change_begin(m, node, i))
+    if (size == i->size || !change_begin(node, i))
         return;
 
     struct resize r = {i, u->epoch, MIN(size, u->size), u->size, tail_take(i, size)};
@@ -288,7 +282,7 @@ static void flush_end(struct inode *i, struct sync sync)
 
 struct sync durable_sync_begin(struct machine *m, struct inode *i, uint32_t node, struct span span)
 {
-    return m->version < SIMULATOR_LINUX || m->node[node].disk.lies ? (struct sync){.span = span} : flush_begin(i, span);
+    return m->node[node].disk.lies ? (struct sync){.span = span} : flush_begin(i, span);
 }
 
 void durable_sync_end(struct machine *m, struct inode *i, uint32_t node, struct sync sync)
@@ -297,12 +291,8 @@ void durable_sync_end(struct machine *m, struct inode *i, uint32_t node, struct 
     if (m->node[node].disk.lies)
         return;
     i->synced_by = node;
-    if (m->version < SIMULATOR_LINUX) {
-        durable_done(i);
-    } else {
-        flush_end(i, sync);
-        journal_commit(m, i->node);
-    }
+    flush_end(i, sync);
+    journal_commit(m, i->node);
     journal_commit(m, node);
 }
 
@@ -311,23 +301,10 @@ void durable_sync(struct machine *m, struct inode *i, uint32_t node, struct span
     durable_sync_end(m, i, node, durable_sync_begin(m, i, node, span));
 }
 
-void durable_write_end(struct machine *m, struct inode *i, uint32_t node, struct span span)
-{
-    if (m->version >= SIMULATOR_LINUX) {
-        durable_sync(m, i, node, span);
-    } else if (!m->node[node].disk.lies) {
-        durable_done(i);
-        i->synced_by = node;
-    }
-}
-
 /* ext4 writes the content before it commits the rename: auto_da_alloc in ext4(5). */
-void durable_replace(struct machine *m, struct inode *i)
+void durable_replace(struct inode *i)
 {
-    if (m->version < SIMULATOR_LINUX)
-        durable_done(i);
-    else
-        flush_end(i, flush_begin(i, WHOLE_FILE));
+    flush_end(i, flush_begin(i, WHOLE_FILE));
 }
 
 static void below_sync(struct machine *m, struct inode *d, uint32_t node)
@@ -388,9 +365,9 @@ static void flush_fail(struct inode *i, const struct process *p, struct sync syn
     u->failed_program = map_text_key(p->program);
 }
 
-void durable_sync_fail(struct machine *m, struct file *f, const struct process *p, struct sync sync, int error)
+void durable_sync_fail(struct file *f, const struct process *p, struct sync sync, int error)
 {
-    if (m->version < SIMULATOR_RUNTIMES || !call_sync_loses(error))
+    if (!call_sync_loses(error))
         return;
     if (!(f->flags & O_DIRECT)) /* Such writes have left the page cache out. */
         flush_fail(f->inode, p, sync, error);
@@ -410,7 +387,7 @@ static void below_fail(struct inode *d, const struct process *p, int error)
 
 void durable_sync_all_fail(struct machine *m, const struct process *p, int error)
 {
-    if (m->version >= SIMULATOR_RUNTIMES && call_sync_loses(error))
+    if (call_sync_loses(error))
         below_fail(m->tree, p, error);
 }
 
@@ -489,11 +466,11 @@ static void page_restore(struct machine *m, struct inode *i, const struct page *
 }
 
 /* The page stays, is lost, or is torn. Each is equally likely. */
-static void page_crash(struct machine *m, struct inode *i, const struct page *page, struct chance *c, bool is_lost)
+static void page_crash(struct machine *m, struct inode *i, const struct page *page, struct chance *c)
 {
     const uint64_t fate = chance_below(c, 3);
     const uint64_t kept = fate == 1 ? (1 + chance_below(c, FILE_PAGE / SECTOR - 1)) * SECTOR : fate ? FILE_PAGE : 0;
-    page_restore(m, i, page, page->number * FILE_PAGE + (is_lost ? 0 : kept));
+    page_restore(m, i, page, page->number * FILE_PAGE + (page->change == PAGE_LOST ? 0 : kept));
 }
 
 static void size_restore(struct machine *m, struct inode *i, uint64_t size)
@@ -558,7 +535,7 @@ void resize_undo(struct machine *m, const struct resize *r)
     struct unsynced *u = &i->unsynced;
     if (r->epoch == u->epoch)
         mapped_settle(m, i);
-    if (r->epoch != u->epoch || !change_begin(m, i->node, i))
+    if (r->epoch != u->epoch || !change_begin(i->node, i))
         return;
 
     size_restore(m, i, MIN(i->size, r->common));
@@ -586,19 +563,7 @@ static void content_crash(struct machine *m, struct inode *i, struct chance *c)
     const uint64_t end = i->size > u->size ? u->size / FILE_PAGE : howmany(u->size, FILE_PAGE);
     for (size_t k = 0; k < u->old.count && u->old.item[k].number < end; k++)
         if (!k || u->old.item[k].number != u->old.item[k - 1].number)
-            page_crash(m, i, &u->old.item[k], c, u->old.item[k].change == PAGE_LOST);
-    durable_done(i);
-}
-
-/* SIMULATOR_FIRST can mix the contents from before and after a truncation. */
-static void first_content_crash(struct machine *m, struct inode *i, struct chance *c)
-{
-    const struct unsynced *u = &i->unsynced;
-    if (i->size < u->size && !chance_below(c, 2))
-        size_restore(m, i, u->size);
-    for (size_t k = 0; k < u->old.count; k++)
-        page_crash(m, i, &u->old.item[k], c, i->size < u->size);
-    appended_crash(m, i, c);
+            page_crash(m, i, &u->old.item[k], c);
     durable_done(i);
 }
 
@@ -609,7 +574,7 @@ static void below_crash(struct machine *m, struct inode *d, uint32_t node, struc
         if (i && S_ISDIR(i->mode))
             below_crash(m, i, node, c);
         else if (i && i->unsynced.is_dirty && i->node == node)
-            (m->version < SIMULATOR_LINUX ? first_content_crash : content_crash)(m, i, c);
+            content_crash(m, i, c);
     }
 }
 

@@ -7,8 +7,7 @@
  * again.
  * - Names and sizes change in the order of the journal, and a beginning of the uncommitted changes survives.
  *
- * The seed decides what is lost. SIMULATOR_FIRST has only names in its journal, always syncs whole files, and loses
- * nothing of a mapped file. */
+ * The seed decides what is lost. */
 #ifndef DRD_SIMULATE_DURABLE_H
 #define DRD_SIMULATE_DURABLE_H
 
@@ -76,7 +75,7 @@ struct sync {
 void durable_write(struct machine *m, struct inode *i, uint64_t at, uint64_t size);
 void durable_resize(struct machine *m, struct inode *i, uint64_t size);
 void durable_map(struct machine *m, struct inode *i);     /* shared, from a writable descriptor */
-void durable_replace(struct machine *m, struct inode *i); /* A rename puts it in the place of another file. */
+void durable_replace(struct inode *i); /* A rename puts it in the place of another file. */
 /* Also makes the change. If `is_joined`, it survives only together with the next one. */
 void durable_name(struct machine *m, const struct process *p, struct inode *d, const char *name, struct inode *now,
                   bool is_joined);
@@ -88,13 +87,12 @@ void durable_write_begin(struct machine *m, struct inode *i, struct span span, c
 struct sync durable_sync_begin(struct machine *m, struct inode *i, uint32_t node, struct span span);
 void durable_sync_end(struct machine *m, struct inode *i, uint32_t node, struct sync sync);
 void durable_sync(struct machine *m, struct inode *i, uint32_t node, struct span span); /* both at once */
-void durable_write_end(struct machine *m, struct inode *i, uint32_t node, struct span span);
 void durable_sync_all(struct machine *m, uint32_t node);
 
-/* ---- syncs that fail; before SIMULATOR_RUNTIMES they change nothing ---- */
+/* ---- syncs that fail ---- */
 
 /* `sync` may be all zeros, if the sync fails as it begins. */
-void durable_sync_fail(struct machine *m, struct file *f, const struct process *p, struct sync sync, int error);
+void durable_sync_fail(struct file *f, const struct process *p, struct sync sync, int error);
 void durable_sync_all_fail(struct machine *m, const struct process *p, int error);
 /* The errno of a sync that the disk has done. Each file that was open during a failure reports it once. */
 int durable_sync_error(struct file *f, const struct process *p);
@@ -102,7 +100,7 @@ void durable_read(struct machine *m, struct inode *i, const struct process *p); 
 
 /* ---- faults ---- */
 
-void durable_open(const struct machine *m, struct file *f, const struct process *p);
+void durable_open(struct file *f, const struct process *p);
 void durable_done(struct inode *i); /* No power failure undoes what has happened to its content so far. */
 /* Notes for the run what a fault of the node did to the file, which may be NULL. */
 void durable_note(struct machine *m, uint32_t node, struct inode *i, struct disk_effect effect);

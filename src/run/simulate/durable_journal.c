@@ -115,7 +115,7 @@ void durable_name(struct machine *m, const struct process *p, struct inode *d, c
                   bool is_joined)
 {
     /* A node's power failure must not undo what somebody else did, such as a script that restores a backup. */
-    for (uint32_t node = 1; m->version >= SIMULATOR_LINUX && node < m->nodes; node++)
+    for (uint32_t node = 1; node < m->nodes; node++)
         if (node != p->node && changes_name(m->node[node].journal, d, name))
             journal_commit(m, node);
 

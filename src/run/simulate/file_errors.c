@@ -1,5 +1,5 @@
-/* The errors with which Linux refuses a file call before it changes anything, in the kernel's order. SIMULATOR_FIRST
- * lacks these checks. tests/cli/simulate_files.sh compares them with the kernel. */
+/* The errors with which Linux refuses a file call before it changes anything, in the kernel's order.
+ * tests/cli/simulate_files.sh compares them with the kernel. */
 #include "simulate/answer.h"
 #include "simulate/tree_internal.h"
 #include "simulate/user.h"
@@ -272,7 +272,7 @@ static long descriptor_error(const struct task *t)
 long file_errors_answer(struct machine *m, struct task *t, bool *mine)
 {
     long error = 0;
-    if (m->version >= SIMULATOR_LINUX && !m->follow) { /* The kernel has checked a recorded call. */
+    if (!m->follow) { /* The kernel has checked a recorded call. */
         error = descriptor_error(t);
         error = error ? error : name_error(m, t);
     }

@@ -96,7 +96,7 @@ long file_install_pair(struct machine *m, struct task *t, struct file *first, st
 
 bool descriptors_are_full(const struct machine *m, const struct process *p)
 {
-    if (m->follow || m->version < SIMULATOR_RUNTIMES)
+    if (m->follow)
         return false;
     for (int fd = 0; fd < OPEN_MOST; fd++)
         if (!p->descriptors->at[fd].file)
@@ -244,9 +244,6 @@ static long transfer_many(struct machine *m, struct task *t, bool in, int64_t at
 {
     static struct transfer v;
     long error = transfer_vector(m, t, t->arg[1], t->arg[2], &v);
-    struct file *f = file_of(t, t->arg[0]);
-    if (!error && t->nr == SYS_pwritev2 && t->arg[5] & RWF_APPEND && f && f->inode && m->version < SIMULATOR_LINUX)
-        at = (int64_t)tree_size(f->inode);
     return error ? error : in ? move_in(m, t, &v, at) : move_out(m, t, &v, at);
 }
 
@@ -292,13 +289,13 @@ static long copy_range(struct machine *m, struct task *t)
     size = place >= left ? 0 : size < left - place ? size : (size_t)(left - place);
     const uint64_t target = to >= 0 ? (uint64_t)to : out->place;
     const bool overlaps = in->inode == out->inode && target < place + size && place < target + size;
-    if (overlaps && m->version >= SIMULATOR_LINUX)
+    if (overlaps)
         return -EINVAL;
     uint8_t *data = xmalloc(size + 1);
     long n = in->kind->read(m, t, in, data, size, from);
     long done = n > 0 ? out->kind->write(m, t, out, data, (size_t)n, to) : n;
     free(data);
-    if (done < 0 && from < 0 && m->version >= SIMULATOR_LINUX)
+    if (done < 0 && from < 0)
         in->place = place;
     if (done > 0 && ((t->arg[1] && (from += done, !user_put(m, t, t->arg[1], &from, 8))) ||
                      (t->arg[3] && (to += done, !user_put(m, t, t->arg[3], &to, 8)))))
@@ -383,7 +380,7 @@ static long request(struct machine *m, struct task *t)
         f->flags = value ? f->flags | O_NONBLOCK : f->flags & ~(uint32_t)O_NONBLOCK;
         return 0;
     case FIONREAD:
-        if (f->kind == &file_regular && tree_is_on_disk(f->inode) && m->version >= SIMULATOR_LINUX)
+        if (f->kind == &file_regular && tree_is_on_disk(f->inode))
             return user_put(m, t, t->arg[2], &(int){(int)(tree_size(f->inode) - f->place)}, 4) ? 0 : -EFAULT;
         if (f->kind != &file_socket && f->kind != &file_pipe)
             return -ENOTTY;

@@ -53,7 +53,7 @@ static bool waits_for(const struct task *t, const struct process *p, uint64_t wo
 static void turn_hand_over(struct machine *m, struct task *woken)
 {
     struct task *waker = m->running;
-    if (m->version < SIMULATOR_RUNTIMES || !waker || waker != m->asking || !waker->polls || waker->process->is_jvm)
+    if (!waker || waker != m->asking || !waker->polls || waker->process->is_jvm)
         return;
     waker->hands_over = true;
     woken->goes_first = true;
@@ -63,13 +63,10 @@ static void turn_hand_over(struct machine *m, struct task *woken)
  * between them and starve a third. */
 static struct task *waiter_next(const struct machine *m, const struct process *p, uint64_t word, uint64_t shared, uint32_t bits)
 {
-    const bool is_fair = m->version >= SIMULATOR_RUNTIMES;
     struct task *next = NULL;
     for (struct task *t = m->tasks; t; t = t->next) {
         if (!waits_for(t, p, word, shared) || !(t->word_bits & bits))
             continue;
-        if (!is_fair)
-            return t;
         if (!next || t->asked < next->asked)
             next = t;
     }

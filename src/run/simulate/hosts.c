@@ -84,7 +84,6 @@ uint32_t hosts_add(struct machine *m, const char *name)
     if (!node || !strcasecmp(name, "localhost"))
         return node;
     m->hosts.nodes |= 1ULL << node;
-    m->lists_interfaces = true;
     name_publish(m, node);
     return node;
 }

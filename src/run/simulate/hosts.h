@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* This variable of the command's environment counts from `simulator 3` on. */
+/* A variable of the command's environment. */
 #define HOSTS_VARIABLE "DRD_HOSTS"
 #define HOSTS_SHARED "shared"
 #define HOSTS_SEPARATE "separate"

@@ -29,11 +29,6 @@ struct interface interface_of(const struct machine *m, uint32_t node, size_t pla
     return i;
 }
 
-size_t interfaces_count(const struct machine *m)
-{
-    return m->lists_interfaces ? sizeof interfaces / sizeof *interfaces : 1;
-}
-
 static void address_set(struct ifreq *r, in_addr_t address)
 {
     const struct sockaddr_in in = {.sin_family = AF_INET, .sin_addr = {htonl(address)}};
@@ -47,7 +42,7 @@ static long list_answer(struct machine *m, struct task *t)
         return -EFAULT;
 
     int used = 0;
-    for (size_t i = 0; i < interfaces_count(m); i++) {
+    for (size_t i = 0; i < INTERFACES; i++) {
         struct ifreq r = {0};
         if (list.ifc_buf && list.ifc_len < used + (int)sizeof r)
             break;
@@ -90,7 +85,7 @@ long interfaces_request(struct machine *m, struct task *t)
     if (!user_get(m, t, &r, t->arg[2], sizeof r))
         return -EFAULT;
 
-    for (size_t place = 0; place < interfaces_count(m); place++) {
+    for (size_t place = 0; place < INTERFACES; place++) {
         const struct interface i = interface_of(m, t->process->node, place);
         if (request == SIOCGIFNAME ? r.ifr_ifindex != i.index : strncmp(r.ifr_name, i.name, sizeof r.ifr_name) != 0)
             continue;

@@ -1,6 +1,5 @@
-/* The network interfaces of the simulated machine: netdevice(7). It has the loopback and eth0. Before
- * SIMULATOR_RUNTIMES, eth0 and netlink need `interfaces listed` in the plan. A list of the loopback alone would make
- * getaddrinfo refuse addresses (AI_ADDRCONFIG). */
+/* The network interfaces of the simulated machine: netdevice(7). It has the loopback and eth0. A list of the
+ * loopback alone would make getaddrinfo refuse addresses (AI_ADDRCONFIG). */
 #ifndef DRD_SIMULATE_INTERFACES_H
 #define DRD_SIMULATE_INTERFACES_H
 
@@ -25,11 +24,10 @@ struct interface {
     uint8_t ipv6_prefix;
 };
 
-enum { INTERFACE_LOOPBACK, INTERFACE_ETHERNET };
+enum { INTERFACE_LOOPBACK, INTERFACE_ETHERNET, INTERFACES };
 
 /* The addresses of a host (hosts.h) end with the number of its node. */
 struct interface interface_of(const struct machine *m, uint32_t node, size_t place);
-size_t interfaces_count(const struct machine *m);
 
 /* Answers an ioctl on a socket; -ENOTTY if it is not about interfaces. */
 long interfaces_request(struct machine *m, struct task *t);

@@ -650,8 +650,7 @@ struct machine *machine_create(const struct machine_options *options, int spool_
     m->asks_for_waits = slow_is_chosen(getenv(SLOW_VARIABLE), "waits");
     m->touches_pages = slow_is_chosen(getenv(SLOW_VARIABLE), "pages");
     m->network = model_default.network;
-    m->version = plan_version(m->options.plan);
-    chance_seeded(m, &m->turns, options->seed, STREAM_TURNS);
+    chance_seeded(&m->turns, options->seed, STREAM_TURNS);
     m->tree = tree_create(m);
     if (m->tree && box_create(m, spool_directory, e) && socket_serve(m, SPOOL_WORLD SPOOL_CONTROL)) {
         permissions_begin(m);

@@ -223,9 +223,6 @@ struct machine {
     uint64_t yield_round; /* waits.c */
     bool has_timed_loops; /* by the plan: such turns take extra time */
     bool shows_built;      /* by the plan: tree_inode.c */
-    enum simulator_version version;
-    bool delays_all_syncs; /* by the plan: disk_wait.c */
-    bool lists_interfaces; /* by the plan: interfaces.h */
     bool orders_turns;     /* by the plan */
     uint64_t queued;       /* counts the threads that have queued for such a turn */
     bool times_jvm;        /* by the plan: jvm.h */

@@ -172,7 +172,7 @@ static bool kills(enum model_kind kind)
 static bool has_single_node(const struct machine *m)
 {
     const uint32_t withdrawn = m->servers.are_named ? 0 : m->servers.nodes;
-    return m->version >= SIMULATOR_LINUX && m->nodes == withdrawn + 2 && !workload_output_applies(&m->workload);
+    return m->nodes == withdrawn + 2 && !workload_output_applies(&m->workload);
 }
 
 static void targets_find(const struct machine *m, enum model_kind kind, struct targets *t)
@@ -443,7 +443,7 @@ void model_strike(struct machine *m, uint64_t seed, const char *node)
 {
     if (!m->options.model || awaits_ready(m) || elapsed(m) >= m->model.until)
         return;
-    chance_seeded(m, &m->faults, seed, STREAM_STRIKE);
+    chance_seeded(&m->faults, seed, STREAM_STRIKE);
     model_vary(m);
     strike_only(m, elapsed(m) + 1, node);
 }

@@ -71,7 +71,7 @@ void recovery_begin(struct machine *m)
     /* Some failures need a recovery that nothing interrupts. A prime number of turns meets each action. */
     static const enum { NONE, OPERATED, ALL } turn[] = {OPERATED, NONE, ALL, OPERATED, ALL};
     const unsigned chosen = turn[m->options.seed % (sizeof turn / sizeof *turn)];
-    if (m->version < SIMULATOR_INDEPENDENT || chosen == NONE)
+    if (chosen == NONE)
         return;
 
     m->recovery = xcalloc(1, sizeof *m->recovery);

@@ -11,6 +11,7 @@
 #include "trace/java.h"
 #include "util/alloc.h"
 #include "util/args.h"
+#include "util/text.h"
 #include "util/units.h"
 
 #define STEPS_MOST 1000000u
@@ -343,13 +344,11 @@ static const struct setting {
     {"loops", PLAN_LOOPS, SETTING_WORD, "timed"},    {"limit", PLAN_LIMIT, SETTING_TIME, NULL},
     {"skews", PLAN_SKEWS, SETTING_SEED, NULL},       {"places", PLAN_PLACES, SETTING_WORD, "paths"},
     {"inside", PLAN_INSIDE, SETTING_SEED, NULL},     {"test", PLAN_TEST, SETTING_NAME, NULL},
-    {"events", PLAN_EVENTS, SETTING_SEED, NULL},     {"interfaces", PLAN_INTERFACES, SETTING_WORD, "listed"},
+    {"events", PLAN_EVENTS, SETTING_SEED, NULL},     {"memory", PLAN_MEMORY, SETTING_SIZE, NULL},
     {"counter", PLAN_COUNTER, SETTING_WORD, "timed"}, {"polls", PLAN_POLLS, SETTING_WORD, "brief"},
     {"workload", PLAN_WORKLOAD, SETTING_FLAG, NULL}, {"permissions", PLAN_PERMISSIONS, SETTING_FLAG, NULL},
-    {"memory", PLAN_MEMORY, SETTING_SIZE, NULL},     {"syncs", PLAN_SYNCS, SETTING_WORD, "all"},
     {"jvm", PLAN_JVM, SETTING_WORD, "timed"},        {"turns", PLAN_TURNS, SETTING_WORD, "ordered"},
-    {"built", PLAN_BUILT, SETTING_WORD, "visible"},  {"simulator", PLAN_SIMULATOR, SETTING_SEED, NULL},
-    {"settings", PLAN_SETTINGS, SETTING_WORD, "low"},
+    {"built", PLAN_BUILT, SETTING_WORD, "visible"},  {"settings", PLAN_SETTINGS, SETTING_WORD, "low"},
 };
 #define SETTINGS (sizeof settings / sizeof *settings)
 
@@ -367,9 +366,6 @@ static bool read_setting(const struct setting *setting, char *rest, struct plan_
     s->kind = setting->kind;
     if (setting->value == SETTING_SIZE && !(word && args_size(word, (uint64_t *)&s->value) && s->value >= MEMORY_LEAST))
         return wrong(e, word, "a size of at least 16M, such as 512M or 3G");
-    if (s->kind == PLAN_SIMULATOR && !(word && number_read(word, &s->value) && (uint64_t)s->value <= SIMULATOR_NEWEST))
-        return error_set(e, DRD_EXIT_USAGE, "%.64s: not a version of this simulator; expected 0 to %d, or use a newer DRD",
-                         word ? word : "(nothing)", SIMULATOR_NEWEST);
     if (setting->value == SETTING_SEED && !(word && number_read(word, &s->value)))
         return wrong(e, word, s->kind == PLAN_EVENTS ? "a number of events" : "a seed");
     if (setting->value == SETTING_TIME && !(word && moment_read(word, (uint64_t *)&s->value)))
@@ -400,12 +396,27 @@ static bool read_setting(const struct setting *setting, char *rest, struct plan_
     return !word || wrong(e, word, "expected here, at the end of the line");
 }
 
+/* Releases up to 0.3.0 had five simulators. These lines chose one, or corrected one. */
+static bool read_retired(struct plan *p, const char *name, char *rest, struct drd_error *e)
+{
+    static const char *const retired[] = {"simulator 0", "simulator 1", "simulator 2",       "simulator 3",
+                                          "simulator 4", "syncs all",   "interfaces listed", NULL};
+    const char *value = word_next(&rest);
+    char line[80];
+    snprintf(line, sizeof line, "%s %s", name, value ? value : "");
+    p->is_of_earlier_release = true;
+    return (text_is_any(line, retired) && !word_next(&rest)) ||
+           error_set(e, DRD_EXIT_USAGE, "%s: DRD has only one simulator; delete this line", line);
+}
+
 static bool line_read(struct plan *p, char *line, struct drd_error *e)
 {
     struct plan_step s = {0};
     const char *word = word_next(&line);
     if (!word || *word == '#')
         return true;
+    if (text_is(word, "simulator") || text_is(word, "syncs") || text_is(word, "interfaces"))
+        return read_retired(p, word, line, e);
     size_t kind = 0;
     while (kind < TIMED && strcmp(word, timed[kind].word))
         kind++;
@@ -427,7 +438,7 @@ static bool line_read(struct plan *p, char *line, struct drd_error *e)
     else
         ok = wrong(e, word, "a line of a plan; expected at, event, fresh, strike, rest, calm, holds, hold, sleep, longer, delays, "
                             "lines, schedule, random, clock, skews, files, loops, inside, events, test, workload, memory, "
-                            "permissions, simulator, limit or end");
+                            "permissions, limit or end");
     return ok && plan_add(p, &s, e);
 }
 
@@ -488,12 +499,6 @@ struct plan_step *plan_find(const struct plan *p, enum plan_kind kind)
         if (p->step[i].kind == kind)
             return &p->step[i];
     return NULL;
-}
-
-enum simulator_version plan_version(const struct plan *p)
-{
-    const struct plan_step *version = plan_find(p, PLAN_SIMULATOR);
-    return version ? (enum simulator_version)version->value : SIMULATOR_FIRST;
 }
 
 void plan_set(struct plan *p, const struct plan_step *step)
@@ -724,4 +729,11 @@ char *plan_text(const struct plan *p)
         step_print(&p->step[i], out);
     fclose(out);
     return text;
+}
+
+char *plan_line(const struct plan_step *s)
+{
+    char *line = plan_text(&(struct plan){.step = (struct plan_step *)(uintptr_t)s, .count = 1});
+    line[strcspn(line, "\n")] = 0;
+    return line;
 }

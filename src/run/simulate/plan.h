@@ -38,14 +38,12 @@
  *   clock 0.734                     the time of day starts this much later
  *   skews 7                         each named node's time of day is off by 1 s to 2 min, as this seed says
  *   files 7                         file calls take times that follow from this seed
- *   syncs all                       a slow disk also delays msync and writes with O_DSYNC, and no signal restarts its syncs
  *   loops timed                     a loop that polls or allocates without ever waiting takes more and more time
  *   counter timed                   ... also one that reads the processor's time stamp counter
  *   polls brief                     ... and a loop that polls a clock runs only a few rounds in each millisecond
  *   jvm timed                       a JVM takes time to send large messages, and gets more leases (jvm.h)
  *   built visible                   .drd/built can be opened, so a test program from there can start itself again
  *   turns ordered                   of the threads that can run, the one that has waited longest goes first
- *   interfaces listed               adds eth0 and netlink to versions before 4
  *   inside 7                        faults between the nodes inside a Go process, where this seed says (trace/inside.h)
  *   inside raft.go:36 3 0.25 stall  one such fault, which begins as a sleep does. Others: pause 1, and cut, hold, drop, mute or lose
  *                                   with two sets of nodes, such as 1 2,3. A process number may follow
@@ -55,7 +53,6 @@
  *   settings low                    a Go library's settings are lowered, as its probe file says (trace/lowering.h)
  *   memory 3G                       a process that allocates more ends the run (memory_limit.c)
  *   permissions 1000                processes run as this ordinary user (default: 65534), and the permissions of files apply
- *   simulator 4                     the version of the simulator's behaviour (enum simulator_version); default: 0
  *   limit 120                       a command that still runs after this time has hung
  *
  * An event is named by the number of records that stand in the stream when the process asks: the number of the record of its call,
@@ -78,22 +75,12 @@
 #define PLAN_MEMORY_USUAL (INT64_C(3) << 30) /* for searches. A JVM with -Xmx2g stays below it. */
 #define PLAN_USER_USUAL 65534                /* nobody, whom every /etc/passwd knows */
 
-/* An old plan and seed must give the same run. So all changes of one release to the simulator share a new version. */
-enum simulator_version {
-    SIMULATOR_FIRST,
-    SIMULATOR_LINUX, /* files, sockets and power failures were compared with Linux */
-    SIMULATOR_INDEPENDENT, /* no stream of random numbers is a shifted copy of another */
-    SIMULATOR_ENDINGS, /* io_destroy ends waits, and a crash handler with SA_RESETHAND runs to its end */
-    SIMULATOR_RUNTIMES, /* polling lets time pass, /proc and netlink are there, and a failed fsync loses its pages */
-    SIMULATOR_NEWEST = SIMULATOR_RUNTIMES
-};
-
 enum plan_kind { PLAN_FAULT, PLAN_TIMER, PLAN_DRAW, PLAN_DROP, PLAN_DELAY, PLAN_FAIL, PLAN_CRASH, PLAN_CLOCK, PLAN_READ, PLAN_AFTER, PLAN_FRESH,
                  PLAN_REST, PLAN_CALM, PLAN_STRIKE, PLAN_END, PLAN_HOLDS, PLAN_HOLD,
                  PLAN_SLEEP, PLAN_DELAYS, PLAN_LINES, PLAN_SCHEDULE, PLAN_RANDOM, PLAN_START, PLAN_FILES, PLAN_LOOPS,
-                 PLAN_PLACES, PLAN_INTERFACES, PLAN_COUNTER, PLAN_POLLS, PLAN_INSIDE, PLAN_EVENTS, PLAN_SKEWS, PLAN_TEST,
-                 PLAN_WORKLOAD, PLAN_MEMORY, PLAN_PERMISSIONS, PLAN_SYNCS, PLAN_JVM, PLAN_TURNS, PLAN_BUILT,
-                 PLAN_SIMULATOR, PLAN_SETTINGS, PLAN_LIMIT };
+                 PLAN_PLACES, PLAN_COUNTER, PLAN_POLLS, PLAN_INSIDE, PLAN_EVENTS, PLAN_SKEWS, PLAN_TEST,
+                 PLAN_WORKLOAD, PLAN_MEMORY, PLAN_PERMISSIONS, PLAN_JVM, PLAN_TURNS, PLAN_BUILT,
+                 PLAN_SETTINGS, PLAN_LIMIT };
 
 struct plan_step {
     enum plan_kind kind;
@@ -103,7 +90,7 @@ struct plan_step {
     uint32_t other;    /* AFTER: process number, and in `value` that of the record that it waits for */
     int64_t value;     /* TIMER, DELAY, CLOCK: ns; DRAW; FAIL: errno; FRESH, STRIKE: seed; REST, CALM: ns of the world at which it ends;
                           DELAYS, SCHEDULE, RANDOM, FILES, INSIDE, SKEWS: seed; EVENTS: their number; START, LIMIT: ns;
-                          MEMORY: bytes; PERMISSIONS: the user, or 0; SIMULATOR: the version */
+                          MEMORY: bytes; PERMISSIONS: the user, or 0 */
     union {
         struct fault fault; /* FAULT */
         char words[200];    /* READ: digits; STRIKE: the node, "" any; TEST: its name */
@@ -120,6 +107,7 @@ struct plan_step {
 struct plan {
     struct plan_step *step;
     size_t count;
+    bool is_of_earlier_release; /* Its text had lines that chose a simulator, which plan_read skips. */
 };
 
 /* The recorded processes carry out these steps themselves. */
@@ -152,8 +140,22 @@ static inline bool plan_at_moment(const struct plan_step *s)
     return s->kind == PLAN_FAULT || (s->kind > PLAN_FRESH && s->kind <= PLAN_END) || (s->kind == PLAN_FRESH && !s->process);
 }
 
+/* Event numbers are valid only within one release. */
+static inline bool plan_names_event(const struct plan_step *s)
+{
+    return s->kind >= PLAN_TIMER && s->kind <= PLAN_FRESH && !plan_at_moment(s);
+}
+
+/* A step whose seed chooses delays, or faults inside a process. */
+static inline bool plan_draws_delays(const struct plan_step *s)
+{
+    const bool draws_holds = s->kind == PLAN_HOLDS && s->holds != SCHEDULE_ONLY_LISTED;
+    return draws_holds || s->kind == PLAN_DELAYS || s->kind == PLAN_INSIDE;
+}
+
 bool plan_read(struct plan *p, const char *text, struct drd_error *e); /* the error names line and word */
 char *plan_text(const struct plan *p);                                 /* to be freed */
+char *plan_line(const struct plan_step *s);                            /* without a newline; to be freed */
 size_t plan_bytes(const struct plan_step *s, uint8_t out[100]);        /* of READ; how many */
 bool plan_add(struct plan *p, const struct plan_step *step, struct drd_error *e); /* refuses more steps than plan_read accepts */
 void plan_append(struct plan *p, const struct plan_step *step);                   /* for a plan that DRD makes from another */
@@ -162,7 +164,6 @@ struct plan plan_without(const struct plan *p, bool (*is_left_out)(const struct 
 size_t plan_count(const struct plan *p, bool (*counts)(const struct plan_step *));
 struct plan_step *plan_find(const struct plan *p, enum plan_kind kind); /* the last one, which counts; NULL: none. `p` may be NULL */
 void plan_set(struct plan *p, const struct plan_step *step);            /* replaces the step that plan_find returns, or adds it */
-enum simulator_version plan_version(const struct plan *p);              /* `p` may be NULL */
 struct plan_step plan_sleep(const char *place, uint32_t visit, uint64_t ns);
 struct plan_step plan_sleep_in(uint32_t process, const char *place, uint32_t visit, uint64_t ns); /* process 0: in each */
 struct plan_step plan_hold(const char *place, const struct schedule_hold *hold);

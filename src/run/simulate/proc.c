@@ -325,7 +325,7 @@ static long proc_write(struct machine *m, struct task *t, struct file *f, const 
     struct task *named = process_thread(m, subject.process, subject.tid);
     if (!named)
         return -ESRCH;
-    snprintf(thread_name(m, named), sizeof named->name, "%.*s", (int)size, (const char *)from);
+    snprintf(thread_name(named), sizeof named->name, "%.*s", (int)size, (const char *)from);
     return (long)size;
 }
 

@@ -1,4 +1,4 @@
-/* The directories of processes and threads in /proc, from SIMULATOR_RUNTIMES on: proc(5).
+/* The directories of processes and threads in /proc: proc(5).
  *
  * An inode is made when its name is first looked up or listed, and then stays in the tree. It is hidden while its
  * process, thread or descriptor does not exist. */

@@ -45,7 +45,7 @@ void proc_environ(const struct proc_subject *s, FILE *out)
 static const char *name_of(const struct proc_subject *s)
 {
     struct task *t = process_thread(s->m, s->process, s->tid);
-    return t ? thread_name(s->m, t) : s->process->name;
+    return t ? thread_name(t) : s->process->name;
 }
 
 void proc_comm(const struct proc_subject *s, FILE *out)

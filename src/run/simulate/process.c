@@ -95,10 +95,9 @@ char process_state_letter(const struct machine *m, const struct process *p, uint
     return !t || t->state == TASK_WAITING || t->state == TASK_PARENT ? 'S' : 'R';
 }
 
-char *thread_name(const struct machine *m, struct task *t)
+char *thread_name(struct task *t)
 {
-    const bool is_shared = t->tid == t->process->pid || m->version < SIMULATOR_RUNTIMES;
-    return is_shared ? t->process->name : t->name;
+    return t->tid == t->process->pid ? t->process->name : t->name;
 }
 
 FILE *process_real_open(pid_t real, const char *name)
@@ -221,7 +220,7 @@ void process_end(struct machine *m, struct process *p, int status)
     p->state = PROCESS_ZOMBIE;
     p->status = m->node[p->node].status = status;
     /* A node that is down cannot be resumed, so its next start would stay paused forever. */
-    if (m->version >= SIMULATOR_ENDINGS && m->node[p->node].paused)
+    if (m->node[p->node].paused)
         m->node[p->node].paused = fault_node_runs(m, p->node);
     if (first && !parent && m->options.note_crash && is_death_noted(m, p, status))
         m->options.note_crash(m->options.note_context, task_mail(m, first)->stream, status);
@@ -235,10 +234,8 @@ void process_end(struct machine *m, struct process *p, int status)
     refused_end(m, p);
     clock_alarms(m, p);
     descriptors_close(m, p);
-    if (m->version >= SIMULATOR_LINUX) {
-        start_destroy(m, p->start);
-        p->start = NULL;
-    }
+    start_destroy(m, p->start);
+    p->start = NULL;
     sysv_end(m, p);
     workload_output_forget(p);
     process_threads_end(m, p, NULL);
@@ -318,7 +315,7 @@ static long thread_clone(struct machine *m, struct task *t)
     struct task *thread = machine_task(m, t->process, TASK_STARTING);
     thread->tid = m->next_pid++;
     thread->blocked = t->blocked;
-    memcpy(thread->name, thread_name(m, t), sizeof thread->name);
+    memcpy(thread->name, thread_name(t), sizeof thread->name);
     task_mail(m, t)->number = thread->mail;
     return thread->tid;
 }

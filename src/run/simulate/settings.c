@@ -12,6 +12,13 @@ static void random_begins(struct machine *m, void *what)
         chance_init(&p->numbers, (uint64_t)m->random->value, p->numbers.state);
 }
 
+/* A resumed recording has the loader of its own release, which may still ask for these corrections. */
+static void retired_fields_set(struct mailbox *box)
+{
+    box->decodes_counter = box->notes_java_locks = box->paces_work = box->keeps_faults = 1;
+    box->spares_workload = box->stamps_waits = box->counts_calls = box->reads_java_applies = 1;
+}
+
 void settings_begin(struct machine *m)
 {
     const struct plan *plan = m->options.plan;
@@ -24,29 +31,20 @@ void settings_begin(struct machine *m)
     m->inside_events = plan_find(plan, PLAN_EVENTS) ? (uint64_t)plan_find(plan, PLAN_EVENTS)->value : 0;
     m->has_timed_loops = plan_find(plan, PLAN_LOOPS) != NULL;
     m->box->times_counter = plan_find(plan, PLAN_COUNTER) != NULL;
-    m->box->decodes_counter = m->version >= SIMULATOR_LINUX;
-    m->box->notes_java_locks = m->version >= SIMULATOR_INDEPENDENT;
-    m->box->keeps_faults = m->version >= SIMULATOR_ENDINGS;
-    m->box->spares_workload = m->version >= SIMULATOR_ENDINGS;
-    m->box->stamps_waits = m->version >= SIMULATOR_RUNTIMES;
-    m->box->counts_calls = m->version >= SIMULATOR_RUNTIMES;
-    m->box->reads_java_applies = m->version >= SIMULATOR_RUNTIMES;
-    m->box->paces_work = m->version >= SIMULATOR_INDEPENDENT;
+    retired_fields_set(m->box);
     m->box->polls_briefly = plan_find(plan, PLAN_POLLS) != NULL;
-    m->box->polls_gap = m->box->polls_briefly && m->version >= SIMULATOR_LINUX ? SPIN_POLLS_GAP : 0;
+    m->box->polls_gap = m->box->polls_briefly ? SPIN_POLLS_GAP : 0;
     m->workload.is_awaited = plan_find(plan, PLAN_WORKLOAD) != NULL;
-    m->delays_all_syncs = plan_find(plan, PLAN_SYNCS) != NULL;
     m->orders_turns = plan_find(plan, PLAN_TURNS) != NULL;
     m->times_jvm = plan_find(plan, PLAN_JVM) != NULL;
     m->shows_built = plan_find(plan, PLAN_BUILT) != NULL;
-    m->lists_interfaces = m->version >= SIMULATOR_RUNTIMES || plan_find(plan, PLAN_INTERFACES);
 
     m->schedule = plan_find(plan, PLAN_SCHEDULE);
     if (m->schedule)
-        chance_seeded(m, &m->turns, (uint64_t)m->schedule->value, STREAM_TURNS);
+        chance_seeded(&m->turns, (uint64_t)m->schedule->value, STREAM_TURNS);
     m->files = plan_find(plan, PLAN_FILES);
     if (m->files)
-        chance_seeded(m, &m->file_times, (uint64_t)m->files->value, STREAM_FILE_TIMES);
+        chance_seeded(&m->file_times, (uint64_t)m->files->value, STREAM_FILE_TIMES);
 
     for (size_t i = 0; plan && i < plan->count; i++) {
         struct plan_step *s = &plan->step[i];

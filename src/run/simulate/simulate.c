@@ -99,6 +99,21 @@ static bool start(void *context, pid_t pid, const char *program, const char *nod
     return machine_start(s->machine, pid, program, directory, e);
 }
 
+/* A fault after the plan's end is not needed for a failure. */
+static void fact_unmet(struct simulation *s)
+{
+    const struct plan *p = s->options.plan;
+    const struct plan_step *end = plan_find(p, PLAN_END);
+    for (size_t i = 0; p && i < p->count; i++) {
+        const struct plan_step *step = &p->step[i];
+        const bool is_due = step->kind == PLAN_FAULT ? !end || step->at < end->at : step->kind == PLAN_SLEEP;
+        if (!step->met && (is_due || plan_names_event(step))) {
+            fact(s, SIMULATE_UNMET_FACT, plan_line(step), &(struct drd_error){0});
+            return;
+        }
+    }
+}
+
 /* How many changes of the plan at events came to nothing, where there are any: whoever asked for them must know. */
 static void fact_missed(struct simulation *s)
 {
@@ -163,8 +178,7 @@ static void facts_of_time(struct simulation *s)
     const struct machine *m = s->machine;
     const uint64_t elapsed = m->box->now - m->beginning;
     fact(s, SIMULATE_ELAPSED_FACT, xasprintf("%" PRIu64, elapsed), &(struct drd_error){0});
-    if (m->box->stamps_waits)
-        fact(s, STORE_TIMED_SLEEPS_FACT, xstrdup("yes"), &(struct drd_error){0});
+    fact(s, STORE_TIMED_SLEEPS_FACT, xstrdup("yes"), &(struct drd_error){0});
     if (2 * m->box->charged > elapsed)
         fact(s, SIMULATE_CHARGED_FACT, xasprintf("%" PRIu64, m->box->charged), &(struct drd_error){0});
 }
@@ -180,7 +194,7 @@ static void nodes_report(struct simulation *s)
     bool wants_faults = s->options.names_servers;
     for (int k = 0; s->options.model && k < MODEL_KINDS; k++)
         wants_faults |= s->options.model->kind[k].weight != 0;
-    if (wants_faults && m->version >= SIMULATOR_LINUX && !m->has_struck && !inside_faults(m))
+    if (wants_faults && !m->has_struck && !inside_faults(m))
         fact(s, SIMULATE_UNSTRUCK_FACT, xstrdup("yes"), &(struct drd_error){0});
 }
 
@@ -201,6 +215,7 @@ static bool run(void *context, struct drd_error *e)
     if (!ok)
         fact_end(s, e->message);
     fact_missed(s);
+    fact_unmet(s);
     facts_of_time(s);
     nodes_report(s);
     if (s->machine->effects.count)
@@ -236,11 +251,10 @@ static int status(void *context)
     return s->machine && s->machine->root ? s->machine->root->status : 0;
 }
 
-static bool shares_host(const struct recorder_options *options, const struct plan *plan)
+static bool shares_host(const struct recorder_options *options)
 {
     char *const *environment = options->environment ? options->environment : environ;
-    return plan_version(plan) >= SIMULATOR_ENDINGS &&
-           text_is_any(HOSTS_VARIABLE "=" HOSTS_SHARED, (const char *const *)environment);
+    return text_is_any(HOSTS_VARIABLE "=" HOSTS_SHARED, (const char *const *)environment);
 }
 
 bool simulate_run(struct recorder_options *options, const struct simulate_options *simulate, struct recorder_result *result,
@@ -250,7 +264,7 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
                            .options = {.seed = simulate->seed, .plan = simulate->plan, .model = simulate->model, .overlay = simulate->overlay,
                                        .time_limit = simulate->time_limit, .newest_file = simulate->newest_file,
                                        .patience = simulate->patience, .ends_if_crawling = simulate->ends_if_crawling, .follow = simulate->follow,
-                                       .shares_host = shares_host(options, simulate->plan), .host_trial = simulate->host_trial,
+                                       .shares_host = shares_host(options), .host_trial = simulate->host_trial,
                                        .names_servers = simulate->names_servers, .ignored = options->ignored, .warn = options->warn}};
     const struct recorder_world world = {.context = &s, .begin = begin, .start = start, .run = run, .stop = stop, .starts = simulate->follow != NULL, .status = status};
     if (simulate->model && simulate->model->is_from_ready) /* The stored plan must repeat the run without the model. */
@@ -270,9 +284,6 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
     if (simulate->follow || simulate->overlay)
         options->files = simulate->follow ? COMMIT_FILES_RESUMED : COMMIT_FILES_REPLACED;
     plan_holds_init(&options->holds, simulate->follow ? NULL : simulate->plan);
-    /* The workload's lines have moved since version 1. An installed workload had none, so its runs can be repeated. */
-    if (plan_version(simulate->plan) < SIMULATOR_INDEPENDENT)
-        options->holds.unlisted = simulate->own_workload;
     options->holds.find_sites = simulate->find_sites;
     if (plan_find(simulate->plan, PLAN_SETTINGS))
         options->holds.find_settings = simulate->find_settings;

@@ -27,6 +27,7 @@ extern const char *const simulate_end_names[SIMULATE_ENDS];
 #define SIMULATE_FIRST "/.first/" /* In an overlay, this directory may replace the command's own program, by its base name. */
 #define SIMULATE_UNSTRUCK_FACT "unstruck" /* Faults were asked for, and none hit a node. */
 #define SIMULATE_RECOVERY_FACT "recover_within" /* simulate_options.recovery, for the commands that judge the run */
+#define SIMULATE_UNMET_FACT "plan_unmet" /* the first fault, sleep or change of an event that did not happen */
 #define SIMULATE_MODEL_FACT "model_digest" /* of the model that added its faults to the fact "plan" */
 #define SIMULATE_GIVEN_FACT "plan_given"   /* the plan without those faults */
 #define SIMULATE_RESUMED_FACT "follow_ns"  /* the recording's clock at the moment from which the run resumed it */
@@ -58,7 +59,6 @@ struct simulate_options {
     uint64_t newest_file;      /* ns since 1970; real files that were made later do not exist. 0: all do */
     const char *visit_log;     /* as in struct schedule_options. The plan must have a step such as `loops timed`. */
     struct host_trial *host_trial; /* NULL, or it is filled, and the run ends as soon as its workload is ready */
-    const char *own_workload;  /* the path of this installation's drd_workload; may be NULL */
     bool (*find_sites)(const char *program, struct inside_sites *out); /* for faults inside a process; may be NULL */
     bool (*find_settings)(const char *program, struct lowering *out); /* for `settings low`; may be NULL */
 };

@@ -204,7 +204,7 @@ static long make_netlink(struct machine *m, struct task *t, int type)
 static long make(struct machine *m, struct task *t)
 {
     int type = (int)t->arg[1] & 15;
-    if (t->arg[0] == AF_NETLINK && m->lists_interfaces)
+    if (t->arg[0] == AF_NETLINK)
         return make_netlink(m, t, type);
     if (t->arg[0] != AF_INET && t->arg[0] != AF_INET6 && t->arg[0] != AF_UNIX)
         return -EAFNOSUPPORT;

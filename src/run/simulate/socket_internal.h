@@ -82,8 +82,8 @@ struct socket {
     const struct plan_step *waits_for; /* what is on its way waits for that, NULL: for nothing */
     bool held_end;           /* ... or it ended, and that cannot come through */
     uint32_t peer_node;      /* ... from this node: the peer itself may be gone when it can */
-    bool reset;              /* the peer was gone when data came; only in SIMULATOR_FIRST */
-    bool is_strict;          /* It behaves as in SIMULATOR_LINUX. */
+    bool reset;              /* the peer was gone when data came; only if not strict */
+    bool is_strict;          /* It behaves as in Linux: see sockets_are_strict. */
     bool is_dead;            /* Its machine has no power. It remains so that its address is silent. */
     struct tcp tcp;
     size_t awaited;          /* bytes for which a read with MSG_WAITALL waits */
@@ -113,7 +113,7 @@ struct socket {
 /* A resumed recording has its calls in another order than the kernel saw them, so it needs the lenient sockets. */
 static inline bool sockets_are_strict(const struct machine *m)
 {
-    return m->version >= SIMULATOR_LINUX && !m->options.follow;
+    return !m->options.follow;
 }
 
 static inline bool socket_is_ip(const struct socket *s)
@@ -131,7 +131,7 @@ static inline bool socket_is_tcp(const struct socket *s)
 static inline bool socket_meets_faults(const struct machine *m, const struct socket *s, uint32_t peer)
 {
     const bool joins_nodes = s->node && peer && s->node != peer;
-    return s->family != AF_UNIX || (joins_nodes && m->version >= SIMULATOR_RUNTIMES && !m->follow);
+    return s->family != AF_UNIX || (joins_nodes && !m->follow);
 }
 
 /* ---- socket.c ---- */

@@ -116,7 +116,7 @@ long netlink_give(struct machine *m, struct socket *s, const struct given *g)
     }
 
     const uint8_t family = g->size > sizeof r.request ? g->data[sizeof r.request] : AF_UNSPEC;
-    for (size_t i = 0; i < interfaces_count(m); i++) {
+    for (size_t i = 0; i < INTERFACES; i++) {
         const struct interface own = interface_of(m, s->node, i);
         if (type == RTM_GETLINK)
             link_add(&r, &own);

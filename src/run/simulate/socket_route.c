@@ -293,7 +293,7 @@ long route_check_bind(const struct machine *m, const struct socket *s, const str
         return -EINVAL;
 
     const bool binds_freely = option_value(s, IPPROTO_IP, IP_FREEBIND) || option_value(s, IPPROTO_IPV6, IPV6_FREEBIND);
-    return m->version >= SIMULATOR_ENDINGS && !binds_freely && is_of_other_host(m, s, a) ? -EADDRNOTAVAIL : 0;
+    return !binds_freely && is_of_other_host(m, s, a) ? -EADDRNOTAVAIL : 0;
 }
 
 long route_choose(const struct machine *m, const struct socket *s, struct sockaddr_storage *from,

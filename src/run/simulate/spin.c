@@ -93,8 +93,6 @@ static void where(struct machine *m, pid_t pid, char *text, size_t size)
     if (!loop_frames_read(m, pid, false, frame))
         return;
     innermost_place(&frame[0], text, size);
-    if (m->version < SIMULATOR_RUNTIMES)
-        return;
 
     const struct replay_frame innermost = frame[0];
     const struct replay_frame *own = loop_frame_find(frame, loop_frames_read(m, pid, true, frame));
@@ -129,7 +127,7 @@ void process_called(const struct machine *m, const struct process *p, char *text
 #define SAMPLED_AFTER (4 * LOOK_FIRST) /* Most turns are shorter, and need not pay for opening the program. */
 #define POLLS_ACROSS_READY (2 * SECOND)
 #define POLLS_WITHOUT_READY (5 * SECOND) /* 1.3 million clock reads */
-#define OVERDUE_MOST 100 /* before `simulator 4`, and for a JVM */
+#define OVERDUE_MOST 100 /* for a JVM */
 #define REGULAR_TIME (SECOND / 2) /* after the patience, for a few probes with SPIN_REGULAR */
 #define STEP_COST 40000 /* ns of computing that justify one single step */
 
@@ -182,16 +180,16 @@ static void probe_send(struct machine *m, const struct task *t, uint64_t compute
     syscall(SYS_rt_tgsigqueueinfo, t->process->real, m->box->running_tid, SIGURG, &info);
 }
 
-static bool follows_paths(const struct machine *m, const struct task *t)
+static bool follows_paths(const struct task *t)
 {
-    return m->version >= SIMULATOR_RUNTIMES && !t->process->is_jvm;
+    return !t->process->is_jvm;
 }
 
 /* After how much computing a thread is made to yield wherever it is. The same seed may then give another run, so that is
  * the last resort. From then on the thread computes about as long as it waits. */
-static uint64_t force_time(const struct machine *m, const struct task *t, uint64_t patience)
+static uint64_t force_time(const struct task *t, uint64_t patience)
 {
-    if (!follows_paths(m, t))
+    if (!follows_paths(t))
         return t->overdue ? LOOK_FIRST : patience;
     if (!t->was_forced)
         return patience + REGULAR_TIME;
@@ -199,10 +197,9 @@ static uint64_t force_time(const struct machine *m, const struct task *t, uint64
 }
 
 /* A probe that may learn a path takes up to 0.1 s, so such probes become rarer while the thread computes. */
-static enum spin_rule rule_next(const struct machine *m, const struct task *t, struct spin *s, uint64_t computes,
-                                uint64_t patience)
+static enum spin_rule rule_next(const struct task *t, struct spin *s, uint64_t computes, uint64_t patience)
 {
-    if (!follows_paths(m, t))
+    if (!follows_paths(t))
         return SPIN_SHORT;
     if (computes >= patience)
         return SPIN_REGULAR;
@@ -217,10 +214,10 @@ static bool probe(struct machine *m, struct task *t, struct spin *s, uint64_t co
 {
     if (t->state != TASK_RUNNING || t->vfork_parent || !m->box->running_tid || !can_be_relieved(m, t))
         return false;
-    const uint64_t due = force_time(m, t, patience);
+    const uint64_t due = force_time(t, patience);
     const uint64_t last = (due > patience ? due : patience) + SECOND;
-    if (computes >= due && computes < last && (t->overdue < OVERDUE_MOST || follows_paths(m, t))) {
-        probe_send(m, t, computes, follows_paths(m, t) ? SPIN_KNOWN : SPIN_SHORT, true);
+    if (computes >= due && computes < last && (t->overdue < OVERDUE_MOST || follows_paths(t))) {
+        probe_send(m, t, computes, follows_paths(t) ? SPIN_KNOWN : SPIN_SHORT, true);
         return true;
     }
 
@@ -234,7 +231,7 @@ static bool probe(struct machine *m, struct task *t, struct spin *s, uint64_t co
         s->next_probe = computes + (computes < gap_most ? computes : gap_most);
         p->early_probe = 4 * p->early_probe < JVM_PROBE_LATE ? 4 * p->early_probe : 0;
         m->probe_misses++;
-        probe_send(m, t, computes, rule_next(m, t, s, computes, patience), false);
+        probe_send(m, t, computes, rule_next(t, s, computes, patience), false);
     }
     return computes >= patience && computes < due;
 }
@@ -360,7 +357,7 @@ long spin_hold_answer(struct machine *m, struct task *t)
         t->process->early_probe = JVM_PROBE_SOON;
     if (is_spin && m->options.ends_if_crawling) {
         const bool reads_clock = !t->arg[2];
-        const bool may_get_sleep = !t->arg[3] || m->version < SIMULATOR_RUNTIMES; /* Only a goroutine gets one. */
+        const bool may_get_sleep = !t->arg[3]; /* Only a goroutine gets one. */
         if (!reads_clock && may_get_sleep) /* Only such a wait shows where a sleep would help. */
             crawl_count(m);
         else if (reads_clock && t->process->node)
@@ -402,7 +399,7 @@ bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_err
         *s = (struct spin){.began = clock_ns(CLOCK_MONOTONIC), .computed = now, .pid = p->real, .next_probe = first_probe,
                            .moved = now, .looked = now, .reads = m->box->clock_reads, .next_path = COMPUTES_LONG};
     }
-    if (now && m->version >= SIMULATOR_RUNTIMES) {
+    if (now) {
         computing_charge(m, t, s, now, patience);
         computing_name(m, t, s, now - s->computed);
     }

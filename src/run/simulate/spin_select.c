@@ -42,8 +42,7 @@ const struct replay_frame *loop_frame_find(const struct replay_frame *frame, siz
 void loop_line_read(const struct machine *m, pid_t pid, char out[SPIN_LOOP_TEXT])
 {
     struct replay_frame frame[LOOP_FRAMES];
-    const struct replay_frame *f =
-        loop_frame_find(frame, loop_frames_read(m, pid, m->version >= SIMULATOR_RUNTIMES, frame));
+    const struct replay_frame *f = loop_frame_find(frame, loop_frames_read(m, pid, true, frame));
     if (f)
         snprintf(out, SPIN_LOOP_TEXT, "%.100s:%u %.127s", text_base_name(f->file), f->line, f->function);
 }

@@ -20,9 +20,7 @@
 
 void step_warn(const struct machine *m, const struct plan_step *s, const char *why)
 {
-    struct plan one = {(struct plan_step *)(uintptr_t)s, 1};
-    char *text = plan_text(&one), all[1500];
-    text[strcspn(text, "\n")] = 0;
+    char *text = plan_line(s), all[1500];
     snprintf(all, sizeof all, "plan: %s: %s", text, why);
     if (m->options.warn)
         m->options.warn(all);
@@ -214,7 +212,7 @@ static bool has_enter_record(const struct machine *m, const struct task *t)
 static bool has_stamp_record(const struct machine *m, const struct task *t)
 {
     const struct file *f = t->nr == SYS_fsync || t->nr == SYS_fdatasync ? file_of(t, t->arg[0]) : NULL;
-    return m->version >= SIMULATOR_RUNTIMES && f && f->inode && tree_is_on_disk(f->inode) && !has_other_threads(m, t);
+    return f && f->inode && tree_is_on_disk(f->inode) && !has_other_threads(m, t);
 }
 
 void steps_take(struct machine *m, struct task *t)

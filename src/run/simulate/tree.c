@@ -27,7 +27,7 @@ static uint64_t data_seek(const struct inode *i, uint64_t from)
     return i->size;
 }
 
-static long tree_seek(const struct machine *m, struct task *t)
+static long tree_seek(struct task *t)
 {
     struct file *f = file_of(t, t->arg[0]);
     if (!f)
@@ -35,7 +35,7 @@ static long tree_seek(const struct machine *m, struct task *t)
     if (!f->inode)
         return -ESPIPE;
     int64_t base = t->arg[2] == SEEK_CUR ? (int64_t)f->place : t->arg[2] == SEEK_END ? (int64_t)f->inode->size : 0;
-    if (m->version >= SIMULATOR_LINUX && t->arg[2] > SEEK_END) {
+    if (t->arg[2] > SEEK_END) {
         if ((uint64_t)t->arg[1] >= f->inode->size)
             return -ENXIO;
         const bool seeks_data = t->arg[2] == SEEK_DATA;
@@ -46,11 +46,7 @@ static long tree_seek(const struct machine *m, struct task *t)
         return t->arg[2] > SEEK_HOLE ? -EINVAL : (long)(f->place = place);
     }
     f->state = NULL; /* tree_list */
-    if (t->arg[2] == SEEK_DATA)
-        return t->arg[1] < (int64_t)f->inode->size ? t->arg[1] : -ENXIO;
-    if (t->arg[2] == SEEK_HOLE)
-        return t->arg[1] < (int64_t)f->inode->size ? (long)f->inode->size : -ENXIO;
-    if (t->arg[2] > SEEK_END || base + t->arg[1] < 0)
+    if (base + t->arg[1] < 0)
         return -EINVAL;
     return (long)(f->place = (uint64_t)(base + t->arg[1]));
 }
@@ -87,8 +83,8 @@ static long access_of(struct machine *m, struct task *t, int64_t at, int64_t pat
 {
     struct inode *i;
     const char *text = user_text(m, t, path, 0);
-    const bool is_of_link = m->version >= SIMULATOR_LINUX && t->nr == SYS_faccessat2 && t->arg[3] & AT_SYMLINK_NOFOLLOW;
-    if (text && own_stream(m, t->process, text))
+    const bool is_of_link = t->nr == SYS_faccessat2 && t->arg[3] & AT_SYMLINK_NOFOLLOW;
+    if (text && own_stream(t->process, text))
         return mode & X_OK ? -EACCES : 0;
     long error = text ? tree_find(m, t->process, at, text, !is_of_link, &i) : -EFAULT;
     if (error)
@@ -130,7 +126,7 @@ static long directory_change(struct machine *m, struct task *t, struct inode *i,
 
 static long directory_where(struct machine *m, struct task *t)
 {
-    if (m->version >= SIMULATOR_LINUX && t->process->directory && !t->process->directory->links)
+    if (t->process->directory && !t->process->directory->links)
         return -ENOENT;
     const char *path = tree_path(m, t->process->directory);
     size_t n = strlen(path) + 1;
@@ -193,7 +189,7 @@ long tree_answer(struct machine *m, struct task *t, bool *mine)
     case SYS_fstat: return (f = file_of(t, a[0])) ? (stat_file(f, &st), stat_put(m, t, a[1], 0, &st)) : -EBADF;
     case SYS_statx: return statx_of(m, t);
     case SYS_getdents64: return tree_list(m, t);
-    case SYS_lseek: return tree_seek(m, t);
+    case SYS_lseek: return tree_seek(t);
     case SYS_access: return access_of(m, t, AT_FDCWD, a[0], a[1]);
     case SYS_faccessat: case SYS_faccessat2: return access_of(m, t, a[0], a[1], a[2]);
     case SYS_chmod: i = inode_of(m, t, a[0], &error); return mode_set(m, i, a[1], error);

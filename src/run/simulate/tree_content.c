@@ -60,7 +60,7 @@ static void content_reserve(struct machine *m, struct inode *i, uint64_t size)
 {
     if (size <= i->capacity)
         return;
-    if (!i->shared && size > HEAP_MOST && m->version >= SIMULATOR_LINUX)
+    if (!i->shared && size > HEAP_MOST)
         shared_begin(m, i);
     if (i->shared) {
         shared_reserve(i, size);
@@ -232,7 +232,7 @@ static long regular_read(struct machine *m, struct task *t, struct file *f, uint
 /* The flags of the file, with those that pwritev2 adds for one call. io_submit syncs when its operation ends. */
 static uint32_t write_flags(const struct machine *m, const struct task *t, const struct file *f)
 {
-    if (m->version < SIMULATOR_LINUX || !t)
+    if (!t)
         return f->flags;
     if (!tree_is_on_disk(f->inode) || (t->nr == SYS_io_submit && !m->follow))
         return f->flags & O_APPEND;
@@ -246,7 +246,7 @@ static int write_error(const struct machine *m, const struct task *t, const stru
         return 0;
     if (span.to > FILE_SIZE_MOST)
         return EFBIG;
-    return disk_refuses(m, t, m->version < SIMULATOR_LINUX ? span.to > i->size : space_lacks(&i->space, span));
+    return disk_refuses(m, t, space_lacks(&i->space, span));
 }
 
 static long regular_write(struct machine *m, struct task *t, struct file *f, const uint8_t *from, size_t size, int64_t at)
@@ -260,7 +260,7 @@ static long regular_write(struct machine *m, struct task *t, struct file *f, con
 
     /* The bytes appear only when the call returns, because that is when a replay shows them in a mapping. */
     const bool syncs = t && size && flags & O_SYNC;
-    const bool can_wait = m->version >= SIMULATOR_LINUX && !m->follow && !m->settled;
+    const bool can_wait = !m->follow && !m->settled;
     if (syncs && can_wait && !t->sync_done) {
         disk_wait_until(m, t, machine_now(m) + disk_time(m, t->process));
         durable_write_begin(m, f->inode, span, from, t->sync_done);
@@ -271,7 +271,7 @@ static long regular_write(struct machine *m, struct task *t, struct file *f, con
     if (n > 0 && at < 0)
         f->place = span.to;
     if (n > 0 && syncs)
-        durable_write_end(m, f->inode, t->process->node, span);
+        durable_sync(m, f->inode, t->process->node, span);
     return n;
 }
 
@@ -332,14 +332,14 @@ long tree_fallocate(struct machine *m, struct file *f, int64_t mode, int64_t off
 {
     struct inode *i = f->inode;
     const struct span span = {(uint64_t)offset, (uint64_t)offset + (uint64_t)length};
-    const int zeroing = m->version < SIMULATOR_LINUX ? 0 : FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE;
+    const int zeroing = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE;
     if (offset < 0 || length <= 0)
         return -EINVAL;
     if (mode & ~(FALLOC_FL_KEEP_SIZE | zeroing))
         return -EOPNOTSUPP;
     const bool allocates = !(mode & FALLOC_FL_PUNCH_HOLE);
     const int error = disk_refuses(m, m->asking, allocates && space_lacks(&i->space, span));
-    if (error && m->version >= SIMULATOR_LINUX)
+    if (error)
         return -error;
 
     if (mode & zeroing)

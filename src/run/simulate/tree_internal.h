@@ -71,8 +71,7 @@ void directory_list(struct machine *m, struct inode *d); /* every name of the ho
 bool directory_empty(struct machine *m, struct inode *d);
 
 /* ---- tree_made.c ---- */
-/* The host's name. Before SIMULATOR_RUNTIMES, also a few files such as /proc/PID/stat. NULL: not such a path, or no such process. */
-struct inode *process_file(struct machine *m, const struct process *asks, const char *path);
+struct inode *host_name_file(struct machine *m, const struct process *asks, const char *path); /* NULL: another path */
 
 /* ---- tree_path.c ---- */
 struct walk {
@@ -83,11 +82,10 @@ struct walk {
     int links;
 };
 /* The file without an inode, such as a pipe, that a path like /dev/stdin or /dev/fd/N names. NULL: the path names none. */
-struct file *own_stream(const struct machine *m, const struct process *p, const char *path);
+struct file *own_stream(const struct process *p, const char *path);
 /* The path from the directory `at`, as openat(2) takes it. Result 0, also where nothing is found, or -errno. */
 long walk_from(struct machine *m, const struct process *p, int64_t at, const char *path, bool follow, struct walk *w);
 const char *program_path(const struct machine *m, const struct process *p); /* what /proc/PID/exe names */
-const char *own_path(struct machine *m, const struct process *p, const char *path); /* what /proc/self/... stands for */
 
 /* ---- tree_content.c ---- */
 struct page_walk {

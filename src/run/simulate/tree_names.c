@@ -30,7 +30,7 @@ long inode_open(struct machine *m, struct task *t, struct inode *i, int64_t flag
     struct file *f = file_create(directory ? &file_directory : &file_regular, (uint32_t)flags, NULL);
     f->inode = i;
     i->opened++;
-    durable_open(m, f, t->process);
+    durable_open(f, t->process);
     jvm_note_open(t->process, tree_host(i));
     return file_install(m, t->process, f, flags & O_CLOEXEC, 0);
 }
@@ -52,22 +52,12 @@ static long open_check(struct machine *m, const struct inode *i, int64_t flags)
     return flags & O_PATH || is_wrong_kind ? 0 : permissions_check(m, i, (reads ? R_OK : 0) | (writes ? W_OK : 0));
 }
 
-/* Version 2 opens only a pipe, only as /dev/fd/N, and only in the pipe's own direction, as in bash's `> >(tee log)`. */
-static struct file *named_pipe(const struct machine *m, const struct task *t, const char *path, int64_t flags)
-{
-    int fd, length = 0;
-    if (m->version != SIMULATOR_INDEPENDENT || sscanf(path, "/dev/fd/%d%n", &fd, &length) != 1 || path[length])
-        return NULL;
-    struct file *f = file_of(t, fd);
-    return f && f->kind == &file_pipe && (f->flags & O_ACCMODE) == (flags & O_ACCMODE) ? f : NULL;
-}
-
 /* A simulated pipe has one file for each end. So the new descriptor shares O_NONBLOCK with the old one, unlike in Linux, and
  * cannot lead to the other end. Linux refuses sockets with ENXIO. */
 static long stream_reopen(struct machine *m, struct task *t, struct file *f, int64_t flags)
 {
     const bool has_direction = (flags & O_ACCMODE) == O_RDWR || (flags & O_ACCMODE) == (f->flags & O_ACCMODE);
-    if (flags & O_DIRECTORY && m->version >= SIMULATOR_ENDINGS)
+    if (flags & O_DIRECTORY)
         return -ENOTDIR;
     if ((f->kind != &file_pipe && f->kind != &file_console) || !has_direction)
         return -ENXIO;
@@ -82,7 +72,7 @@ static long open_path(struct machine *m, struct task *t, int64_t at, const char 
         return -EFAULT;
     if (descriptors_are_full(m, t->process))
         return -EMFILE;
-    if (flags & O_PATH && m->version >= SIMULATOR_LINUX)
+    if (flags & O_PATH)
         flags &= O_PATH | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW;
     if ((flags & O_TMPFILE) == O_TMPFILE) {
         struct inode *i = inode_create(m, S_IFREG | ((uint32_t)mode & 07777 & ~t->process->umask));
@@ -90,12 +80,12 @@ static long open_path(struct machine *m, struct task *t, int64_t at, const char 
         i->links = 0;
         return inode_open(m, t, i, flags & ~O_TMPFILE);
     }
-    struct file *stream = own_stream(m, t->process, path) ?: named_pipe(m, t, path, flags);
+    struct file *stream = own_stream(t->process, path);
     if (stream)
         return stream_reopen(m, t, stream, flags);
-    struct inode *of_process = process_file(m, t->process, path);
-    if (of_process)
-        return inode_open(m, t, of_process, O_RDONLY | (flags & O_CLOEXEC));
+    struct inode *host_name = host_name_file(m, t->process, path);
+    if (host_name)
+        return inode_open(m, t, host_name, O_RDONLY | (flags & O_CLOEXEC));
     bool exclusive = (flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL);
     long error = walk_from(m, t->process, at, path, !(flags & O_NOFOLLOW) && !exclusive, &w);
     if (error)
@@ -196,7 +186,7 @@ static long name_move(struct machine *m, struct task *t, int64_t at, int64_t fro
         return error;
     if (!a.name[0] || !b.name[0])
         return -EBUSY;
-    if (flags & RENAME_EXCHANGE && (m->version < SIMULATOR_LINUX || !b.found))
+    if (flags & RENAME_EXCHANGE && !b.found)
         return -EINVAL;
     if (b.found && flags & RENAME_NOREPLACE)
         return -EEXIST;
@@ -212,7 +202,7 @@ static long name_move(struct machine *m, struct task *t, int64_t at, int64_t fro
         directory_list(m, a.found); /* its names stay, whatever the host has at its new place */
     struct inode *replaced = b.found;
     if (replaced && S_ISREG(a.found->mode))
-        durable_replace(m, a.found);
+        durable_replace(a.found);
     durable_name(m, t->process, a.directory, a.name, NULL, true);
     durable_name(m, t->process, b.directory, b.name, a.found, false);
     a.directory->modified = b.directory->modified = a.found->change = tree_time(m);
@@ -253,21 +243,12 @@ static long name_link(struct machine *m, struct task *t, int64_t at, int64_t fro
 static long link_read(struct machine *m, struct task *t, int64_t at, const char *path, int64_t to, int64_t size)
 {
     struct inode *i;
-    const char *target = NULL;
-    if (!path)
-        return -EFAULT;
-    if (!strncmp(path, "/proc/self/", 11) || !strncmp(path, "/dev/fd/", 8)) {
-        const char *own = own_path(m, t->process, path);
-        target = strcmp(own, path) ? own : NULL;
-    }
-    if (!target) {
-        long error = tree_find(m, t->process, at, path, false, &i);
-        if (error)
-            return error;
-        if (!S_ISLNK(i->mode))
-            return -EINVAL;
-        target = i->target ? i->target : "";
-    }
+    const long error = path ? tree_find(m, t->process, at, path, false, &i) : -EFAULT;
+    if (error)
+        return error;
+    if (!S_ISLNK(i->mode))
+        return -EINVAL;
+    const char *target = i->target ? i->target : "";
     int64_t n = (int64_t)strlen(target) < size ? (int64_t)strlen(target) : size;
     return user_put(m, t, to, target, (size_t)n) ? n : -EFAULT;
 }

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "simulate/jvm.h"
 #include "simulate/proc.h"
 #include "util/text.h"
 
@@ -80,14 +79,6 @@ static long walk_step(struct machine *m, const struct process *p, struct walk *w
     return 0;
 }
 
-/* Is it /proc/PID? A JDK looks for that directory before it attaches to a JVM. */
-static bool names_process(struct machine *m, const char *path)
-{
-    unsigned pid;
-    int length = 0;
-    return sscanf(path, "/proc/%u%n", &pid, &length) == 1 && !path[length] && machine_process(m, pid);
-}
-
 /* A program of the overlay looks for its libraries and its data beside the program that it replaces. */
 const char *program_path(const struct machine *m, const struct process *p)
 {
@@ -95,33 +86,11 @@ const char *program_path(const struct machine *m, const struct process *p)
     return overlay && p->program && text_is_below(p->program, overlay) ? p->program + strlen(overlay) : p->program;
 }
 
-/* /proc/self/exe, /proc/self/fd/N and the like: of the process that asks. */
-const char *own_path(struct machine *m, const struct process *p, const char *path)
-{
-    static char text[PATH_MAX];
-    int fd, n = 0;
-    unsigned pid = p->pid;
-    if (m->version >= SIMULATOR_RUNTIMES) /* proc.c has these links. */
-        return path;
-    if (jvm_asks(m) && names_process(m, path))
-        return "/proc/self";
-    if (!strncmp(path, "/proc/", 6) && sscanf(path, "/proc/%u/%n", &pid, &n) == 1 && n && pid == p->pid)
-        snprintf(text, sizeof text, "/proc/self/%s", path + n);
-    else
-        snprintf(text, sizeof text, "%s", path);
-    if (!strcmp(text, "/proc/self/exe"))
-        return program_path(m, p);
-    if ((sscanf(text, "/proc/self/fd/%d", &fd) == 1 || sscanf(text, "/dev/fd/%d", &fd) == 1) && fd >= 0 && fd < DESCRIPTORS &&
-        p->descriptors->at[fd].file && p->descriptors->at[fd].file->inode)
-        return tree_path(m, p->descriptors->at[fd].file->inode);
-    return text;
-}
-
 /* The descriptor that a path such as /proc/self/fd/N names, or -1: proc(5). */
-static int descriptor_named(const struct machine *m, const struct process *p, const char *path)
+static int descriptor_named(const struct process *p, const char *path)
 {
     static const char *const standard[] = {"/dev/stdin", "/dev/stdout", "/dev/stderr"};
-    for (size_t i = 0; m->version >= SIMULATOR_ENDINGS && i < sizeof standard / sizeof *standard; i++) {
+    for (size_t i = 0; i < sizeof standard / sizeof *standard; i++) {
         if (!strcmp(path, standard[i]))
             return (int)i;
     }
@@ -133,9 +102,9 @@ static int descriptor_named(const struct machine *m, const struct process *p, co
     return named && !path[n] && fd >= 0 && fd < DESCRIPTORS ? fd : -1;
 }
 
-struct file *own_stream(const struct machine *m, const struct process *p, const char *path)
+struct file *own_stream(const struct process *p, const char *path)
 {
-    const int fd = m->version >= SIMULATOR_ENDINGS ? descriptor_named(m, p, path) : -1;
+    const int fd = descriptor_named(p, path);
     struct file *f = fd < 0 ? NULL : p->descriptors->at[fd].file;
     return f && !f->inode ? f : NULL;
 }
@@ -144,7 +113,7 @@ long walk_from(struct machine *m, const struct process *p, int64_t at, const cha
 {
     *w = (struct walk){0};
     struct inode *from = p->directory ? p->directory : m->tree;
-    if (!*path && m->version >= SIMULATOR_LINUX)
+    if (!*path)
         return -ENOENT;
     if (*path != '/' && (int32_t)at != AT_FDCWD) {
         struct file *f = (int32_t)at >= 0 && (int32_t)at < DESCRIPTORS ? p->descriptors->at[(int32_t)at].file : NULL;
@@ -154,16 +123,14 @@ long walk_from(struct machine *m, const struct process *p, int64_t at, const cha
             return -ENOTDIR;
         from = f->inode;
     }
-    const int fd = p->descriptors && follow ? descriptor_named(m, p, path) : -1;
+    const int fd = p->descriptors && follow ? descriptor_named(p, path) : -1;
     const struct file *opened = fd < 0 ? NULL : p->descriptors->at[fd].file;
     if (opened && opened->inode) { /* It may have no name. */
         w->directory = w->found = opened->inode;
         return 0;
     }
-    if (fd >= 0 && m->version >= SIMULATOR_ENDINGS) /* O_CREAT must not make a file called /dev/stdout. */
+    if (fd >= 0) /* O_CREAT must not make a file called /dev/stdout. */
         return -ENOENT;
-    if (p->descriptors && follow && (!strncmp(path, "/proc/", 6) || !strncmp(path, "/dev/fd/", 8)))
-        path = own_path(m, p, path);
     return walk_path(m, p, from, path, follow, w);
 }
 

@@ -50,7 +50,7 @@ long stat_of(struct machine *m, struct task *t, int64_t at, int64_t path, int64_
             return stat_fill(t->process->directory, st), 0;
         return f ? (stat_file(f, st), 0) : -EBADF;
     }
-    struct file *stream = flags & AT_SYMLINK_NOFOLLOW ? NULL : own_stream(m, t->process, text);
+    struct file *stream = flags & AT_SYMLINK_NOFOLLOW ? NULL : own_stream(t->process, text);
     if (stream) {
         stat_file(stream, st);
         return 0;
@@ -120,7 +120,7 @@ long tree_list(struct machine *m, struct task *t)
         memcpy(out + used + 19, name, strlen(name));
         used += length;
     }
-    if (m->version >= SIMULATOR_LINUX && f->place > 2 && f->place - 2 <= f->inode->entries)
+    if (f->place > 2 && f->place - 2 <= f->inode->entries)
         f->state = f->inode->entry[f->place - 3].name;
     if (!used && f->place < f->inode->entries + 2)
         return -EINVAL;
@@ -131,7 +131,7 @@ long file_system(struct machine *m, struct task *t, int64_t to)
 {
     struct statfs s = {.f_type = 0xef53, .f_bsize = 4096, .f_blocks = 1u << 22, .f_bfree = 1u << 21, .f_bavail = 1u << 21,
                        .f_files = 1u << 20, .f_ffree = 1u << 19, .f_namelen = 255, .f_frsize = 4096};
-    if (m->version >= SIMULATOR_LINUX && m->node[t->process->node].disk.full)
+    if (m->node[t->process->node].disk.full)
         s.f_bfree = s.f_bavail = 0;
     return user_put(m, t, to, &s, sizeof s) ? 0 : -EFAULT;
 }

@@ -1,7 +1,5 @@
 #include "simulate/waits.h"
 
-#include <assert.h>
-
 #include "simulate/fault.h"
 #include "simulate/files.h"
 #include "simulate/machine.h"
@@ -43,7 +41,7 @@ void waits_grant(struct machine *m, struct task *t)
         p->polled = (int32_t)t->arg[0] + 1;
 
     /* ticks.h counts a JVM's clock reads by the time that they take. */
-    m->box->slow_read = m->version >= SIMULATOR_RUNTIMES && !p->is_jvm ? SLOW_READ : 0;
+    m->box->slow_read = p->is_jvm ? 0 : SLOW_READ;
     if (m->asks_for_waits)
         return;
 
@@ -102,7 +100,7 @@ static void polling_charge(struct machine *m, uint64_t ns)
 void waits_note_burst(struct machine *m, struct task *t)
 {
     t->polls = true;
-    if (t->nr == SYS_sched_yield && m->version >= SIMULATOR_RUNTIMES) {
+    if (t->nr == SYS_sched_yield) {
         t->yields++;
         t->yield_round = m->yield_round;
         return;
@@ -131,7 +129,6 @@ void waits_note_turn(struct machine *m, const struct task *next)
         fewest = earlier(fewest, t->yields);
     }
 
-    assert(m->version >= SIMULATOR_RUNTIMES);
     m->yield_round++;
     polling_charge(m, (fewest - YIELDS_FREE) * YIELD_STEP);
 }

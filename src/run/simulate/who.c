@@ -104,11 +104,11 @@ static long program_set(struct machine *m, struct task *t)
         if (!user_get(m, t, name, t->arg[1], sizeof name))
             return -EFAULT;
         name[sizeof name - 1] = 0;
-        memcpy(thread_name(m, t), name, sizeof name);
+        memcpy(thread_name(t), name, sizeof name);
         jvm_note_name(t, name);
         return 0;
     case 16: /* PR_GET_NAME */
-        return user_put(m, t, t->arg[1], thread_name(m, t), 16) ? 0 : -EFAULT;
+        return user_put(m, t, t->arg[1], thread_name(t), 16) ? 0 : -EFAULT;
     case 2: /* PR_GET_PDEATHSIG */
         return user_put(m, t, t->arg[1], &zero, 4) ? 0 : -EFAULT;
     case 3: /* PR_GET_DUMPABLE */

@@ -40,7 +40,7 @@ static const char *listener_host(const struct machine *m, const struct socket *s
 {
     if (route_needs_host(m, s))
         return hosts_address(m, s->node);
-    if (m->version >= SIMULATOR_INDEPENDENT && route_takes_all_ipv4(s))
+    if (route_takes_all_ipv4(s))
         return "0.0.0.0";
     return getnameinfo((const void *)&s->local, sizeof s->local, out, INET6_ADDRSTRLEN, NULL, 0, NI_NUMERICHOST) ? "?"
                                                                                                                  : out;

@@ -71,4 +71,10 @@ struct again_change {
 
 struct again_job again_job_of(const struct shrink_origin *o, const struct again_change *c);
 
+/* ---- other_release.c ---- */
+
+/* If another release simulated the origin, this repeats it once. It fails unless the rerun has the origin's failure, and
+ * the same calls up to `until`, which is a time of the origin's events. */
+bool again_origin_confirm(const struct shrink_origin *o, uint64_t until, struct drd_error *e);
+
 #endif

@@ -59,6 +59,7 @@ static bool facts_read(struct shrink_origin *o, struct store *s, struct drd_erro
 
     char *plan = store_fact_text(s, "plan"), *argv = store_fact_text(s, "argv"), *model = store_fact_text(s, "model");
     bool good = command_read(o, argv, e) && plan_read(&o->plan, plan, e);
+    o->is_of_other_release = o->plan.is_of_earlier_release || store_is_of_other_release(s);
     if (good && *model) {
         o->model = model;
         model = NULL;
@@ -206,8 +207,6 @@ struct again_job again_job_of(const struct shrink_origin *o, const struct again_
     const struct plan_step fresh = {
         .kind = PLAN_FRESH, .at = c->from, .process = c->process, .event = c->event, .value = (int64_t)c->fresh};
     struct again_job job = {.seed = *o->recording ? c->fresh : o->seed, .process = c->process, .event = c->event};
-    if (*o->recording)
-        plan_append(&job.plan, &(struct plan_step){.kind = PLAN_SIMULATOR, .value = SIMULATOR_NEWEST});
     for (size_t i = 0; i < plan->count; i++)
         if (i + 1 != c->without)
             plan_append(&job.plan, &plan->step[i]);

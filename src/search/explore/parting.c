@@ -12,7 +12,8 @@ struct side {
 };
 
 struct parting {
-    uint64_t time; /* ns, in its run; UINT64_MAX: none yet */
+    bool (*is_same)(const struct trace_event *a, const struct trace_event *b);
+    uint64_t time; /* ns, in its run: only an earlier difference counts */
     char *words;
     size_t size;
 };
@@ -74,6 +75,11 @@ static bool same(const struct trace_event *a, const struct trace_event *b)
     return a->raw.length == b->raw.length && !memcmp(a->raw.data, b->raw.data, a->raw.length);
 }
 
+static bool is_same_call(const struct trace_event *a, const struct trace_event *b)
+{
+    return a->code == b->code;
+}
+
 /* -1: one of them is damaged. */
 static int streams_compare(struct parting *p, const struct store_process *process, struct stream *x, struct stream *y,
                            struct drd_error *e)
@@ -85,7 +91,7 @@ static int streams_compare(struct parting *p, const struct store_process *proces
             return -1;
         if (!more && !again)
             return 0;
-        if (!more || !again || !same(&a, &b))
+        if (!more || !again || !p->is_same(&a, &b))
             return note(p, process, more ? &a : NULL, again ? &b : NULL), 0;
         if (a.time > p->time)
             return 0; /* another process parted before */
@@ -94,6 +100,7 @@ static int streams_compare(struct parting *p, const struct store_process *proces
 
 static int compare(struct parting *p, const struct side *first, const struct side *again, struct drd_error *e)
 {
+    const uint64_t until = p->time;
     int status = 0;
     for (size_t i = 0; status == 0 && (i < first->count || i < again->count); i++) {
         const struct store_process *a = i < first->count ? &first->process[i] : NULL;
@@ -111,15 +118,25 @@ static int compare(struct parting *p, const struct side *first, const struct sid
         stream_close(x);
         stream_close(y);
     }
-    return status < 0 ? -1 : p->time != UINT64_MAX;
+    return status < 0 ? -1 : p->time != until;
+}
+
+static int runs_compare(struct parting *p, const char *first, const char *again, struct drd_error *e)
+{
+    struct side a = {0}, b = {0};
+    int found = side_open(&a, first, e) && side_open(&b, again, e) ? compare(p, &a, &b, e) : -1;
+    side_close(&a);
+    side_close(&b);
+    return found;
 }
 
 int parting_find(const char *first, const char *again, char *words, size_t size, struct drd_error *e)
 {
-    struct side a = {0}, b = {0};
-    struct parting p = {UINT64_MAX, words, size};
-    int found = side_open(&a, first, e) && side_open(&b, again, e) ? compare(&p, &a, &b, e) : -1;
-    side_close(&a);
-    side_close(&b);
-    return found;
+    return runs_compare(&(struct parting){same, UINT64_MAX, words, size}, first, again, e);
+}
+
+int parting_find_calls(const char *first, const char *again, uint64_t until, char *words, size_t size, struct drd_error *e)
+{
+    const uint64_t after = until + (until != UINT64_MAX);
+    return runs_compare(&(struct parting){is_same_call, after, words, size}, first, again, e);
 }

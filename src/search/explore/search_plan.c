@@ -56,8 +56,7 @@ static uint64_t clock_start(uint64_t seed)
 const char *search_plan_guards(void)
 {
     static char text[96];
-    const int length = snprintf(text, sizeof text, "simulator %d\nbuilt visible\nmemory %" PRId64 "G\n",
-                                SIMULATOR_NEWEST, PLAN_MEMORY_USUAL >> 30);
+    const int length = snprintf(text, sizeof text, "built visible\nmemory %" PRId64 "G\n", PLAN_MEMORY_USUAL >> 30);
     if (geteuid())
         snprintf(text + length, sizeof text - (size_t)length, "permissions %u\n", geteuid());
     return text;
@@ -84,7 +83,7 @@ char *search_plan_text(const struct search_plan *o, uint64_t seed)
     if (states_option_is_set(NULL) && seed % 2 == 0)
         fprintf(out, "skews %" PRIu64 "\n", seed);
     fprintf(out, "clock 0.%09" PRIu64 "\nfiles %" PRIu64 "\nloops timed\ncounter timed\n", clock_start(seed), seed);
-    fputs("syncs all\njvm timed\n", out);
+    fputs("jvm timed\n", out);
     fprintf(out, "%s%s", o->has_workload ? SEARCH_WORKLOAD : "", search_plan_guards());
     fprintf(out, "limit %" PRIu64 "\n", o->limit ? o->limit : SEARCH_LIMIT);
     fclose(out);

@@ -1,5 +1,4 @@
-/* The steps that a search adds to the run of each new seed. They are in a plan, so that an old plan and seed keep
- * giving the same run. */
+/* The steps that a search adds to the run of each new seed. They are in its plan, so that a rerun has them too. */
 #ifndef DRD_EXPLORE_SEARCH_PLAN_H
 #define DRD_EXPLORE_SEARCH_PLAN_H
 

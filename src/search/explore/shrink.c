@@ -269,6 +269,11 @@ static void refuse_origin(struct shrinker *s, const char *parting)
         error_set(s->e, DRD_EXIT_CANNOT, "cannot repeat the run: %s", *out->result.note ? out->result.note : out->why);
         return;
     }
+    if (s->from->is_of_other_release) {
+        error_set(s->e, DRD_EXIT_CANNOT, "another release of DRD made the run, and its failure did not recur in this "
+                                         "release's simulator; search for the failure again");
+        return;
+    }
     error_set(s->e, DRD_EXIT_CANNOT, "the failure %s did not recur; the rerun's result is: %.200s%s%s",
               s->from->result.fingerprint, *out->result.fingerprint ? out->result.fingerprint : "no failure",
               *parting ? "; first difference " : "; check that the programs and input files have not changed", parting);

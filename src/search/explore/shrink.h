@@ -23,6 +23,7 @@ struct shrink_origin {
     bool is_overdue;         /* A limit of simulated time ended it. */
     bool is_jvm;             /* Its busiest process is a JVM, so each rerun takes seconds. */
     bool has_lowered;        /* The step `settings low` met a library's settings. */
+    bool is_of_other_release; /* It was simulated by another build of DRD. */
     bool is_foreign;         /* the file is a copy or a download */
 };
 

@@ -72,7 +72,7 @@ static bool is_recorded(const struct proving *p)
 /* What is changed, as a plan. */
 static struct plan change_plan(const struct prove_change *change, struct plan_step step[PROVE_STEPS])
 {
-    struct plan plan = {step, 0};
+    struct plan plan = {.step = step};
     if (!change || change->without)
         return plan;
     step[plan.count++] = change->step;
@@ -277,7 +277,7 @@ struct proof *prove(struct prove_subject *s, const struct prove_options *o, stru
     s->plan = &p.origin.plan;
     if (good)
         p.proof->times = o->times < 1 ? 1 : o->times > PROOF_TIMES ? PROOF_TIMES : o->times;
-    good = good && target_init(&p, e) && come_again(&p, e) && trials(&p, e) && points(&p, e);
+    good = good && again_origin_confirm(&p.origin, UINT64_MAX, e) && target_init(&p, e) && come_again(&p, e) && trials(&p, e) && points(&p, e);
     if (good) {
         p.proof->stopped = is_stopped(&p);
         prove_conclude(p.proof);

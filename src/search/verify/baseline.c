@@ -13,6 +13,7 @@
 #include "util/text.h"
 #include "util/units.h"
 #include "verify/conditions.h"
+#include "verify/event_lines.h"
 #include "verify/old_count.h"
 
 #define RARE_FACTOR 10 /* a rare failure gets up to this many times the usual runs */
@@ -129,13 +130,15 @@ static void need_lower(struct verify_case *c, const struct raft_reach *need)
         c->need = (struct raft_reach){0};
 }
 
-/* A run from elsewhere could claim any count. */
+/* A run from elsewhere could claim any count. A stored count is that of a plan that names no event. */
 bool baseline_restore(struct baseline *b, struct verify_result *r, struct drd_error *e)
 {
     if (!old_build_restore(&b->build, e) || (old_build_has_moved(&b->build) && !old_build_try(&b->build, e)))
         return false;
     programs_anchor_line(&b->build.programs, r->site.place, &r->site_anchor);
-    if (!b->build.origin.is_foreign)
+    if (!event_lines_replace(&b->build, e))
+        return false;
+    if (!b->build.origin.is_foreign && !plan_count(&b->build.origin.plan, plan_names_event))
         old_count_load(&b->count, b->build.origin.path, b->build.options->delay);
     case_others_set(&b->build.subject, &b->count.base);
     if (*b->count.base.failure.fingerprint)
@@ -167,6 +170,8 @@ static bool has_failed_again(const struct baseline *b)
 static void count_store(struct baseline *b)
 {
     const struct old_build *old = &b->build;
+    if (plan_count(&old->origin.plan, plan_names_event))
+        return;
     if (!b->has_news || b->is_lost || b->is_exhausted || old->origin.is_foreign || !has_failed_again(b))
         return;
     b->count.base.failure = old->subject.failure;

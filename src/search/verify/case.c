@@ -43,6 +43,28 @@ void case_others_set(struct verify_case *to, const struct verify_case *from)
         *ARRAY_ADD(to->other, to->others) = from->other[i];
 }
 
+static bool is_trigger(const struct plan_step *s)
+{
+    return s->kind == PLAN_FAULT || s->kind == PLAN_HOLD || s->kind == PLAN_SLEEP;
+}
+
+enum case_gap case_gap_of(const struct verify_case *c)
+{
+    if (!c->is_of_other_release)
+        return CASE_GAP_NONE;
+    if (plan_count(&c->plan, plan_names_event))
+        return CASE_GAP_EVENTS;
+    if (plan_count(&c->plan, plan_draws_delays) || plan_find(&c->plan, PLAN_STRIKE))
+        return CASE_GAP_DRAWN;
+    if (c->need.situation.kind) /* The runs themselves show whether it comes up. */
+        return CASE_GAP_NONE;
+    if (case_failure_is_of_rule(&c->failure))
+        return CASE_GAP_SITUATION;
+    if (c->variation == VARY_SCHEDULE)
+        return CASE_GAP_RANDOM;
+    return plan_count(&c->plan, is_trigger) ? CASE_GAP_NONE : CASE_GAP_TRIGGER;
+}
+
 struct case_failure case_failure_make(enum triage_kind kind, const char *fingerprint, const char *title)
 {
     struct case_failure f = {.kind = kind};
@@ -104,8 +126,11 @@ bool case_is_beside(const struct verify_case *c, const struct triage_result *res
     return is_harmless && *own && *other && !is_own;
 }
 
+/* An event's number may name another call now, and a fault there can make any program fail. */
 bool case_is_other(const struct verify_case *c, const struct case_failure *f)
 {
+    if (*f->fingerprint && case_gap_of(c) == CASE_GAP_EVENTS && !case_is_same(c, f))
+        return true;
     for (size_t i = 0; i < c->others; i++)
         if (failures_match(f, &c->other[i]))
             return true;

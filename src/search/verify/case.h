@@ -8,6 +8,7 @@
 #include "runner/words.h"
 #include "simulate/plan.h"
 #include "triage/triage.h"
+#include "util/version.h"
 #include "verify/anchor.h"
 
 #define CASE_SUFFIX ".verify"
@@ -29,7 +30,20 @@ struct case_failure {
     char title[256];
 };
 
+/* Why the passes of a case from another release may be due to the simulator, and not to the change. */
+enum case_gap {
+    CASE_GAP_NONE,
+    CASE_GAP_EVENTS,    /* It names events by their numbers. */
+    CASE_GAP_DRAWN,     /* A seed chooses its delays or faults. */
+    CASE_GAP_SITUATION, /* It lacks the situation of its broken rule. */
+    CASE_GAP_RANDOM,    /* The failure needed the random numbers of one seed. */
+    CASE_GAP_TRIGGER,   /* It has no fault, delay or situation. */
+    CASE_GAPS
+};
+
 struct verify_case {
+    bool is_of_other_release;
+    char release[VERSION_SIZE];   /* that one; "": 0.3.0 or earlier */
     char test[160];               /* as its runner calls it; "" if it has no name */
     char select[160], suite[256]; /* the only test of the failing run, as in struct runner_test; "": it had several */
     char rule_test[64];           /* as raft_seen.test. It is not saved. */
@@ -57,6 +71,7 @@ void case_fini(struct verify_case *c);
 /* Copies the plan, with its seed, its anchors, its variation and the delay that the old build survived. */
 void case_conditions_set(struct verify_case *to, const struct verify_case *from);
 void case_others_set(struct verify_case *to, const struct verify_case *from);
+enum case_gap case_gap_of(const struct verify_case *c);
 
 struct case_failure case_failure_make(enum triage_kind kind, const char *fingerprint, const char *title);
 bool case_failure_is_of_rule(const struct case_failure *f); /* A broken rule of Raft names it. */

@@ -55,6 +55,11 @@ static bool read_test(struct verify_case *c, char *value)
     return text_read(value, c->test, sizeof c->test);
 }
 
+static bool read_release(struct verify_case *c, char *value)
+{
+    return *value && text_read(value, c->release, sizeof c->release);
+}
+
 static bool failure_read(struct case_failure *f, char *value)
 {
     const char *kind = word_next(&value);
@@ -255,6 +260,7 @@ static const struct keyword {
     const char *expected;
     bool (*read)(struct verify_case *c, char *value);
 } keywords[] = {
+    {"release", "a version of DRD, as drd --version prints it", read_release},
     {"test", "a shorter name", read_test},
     {"select", "a shorter name", read_select},
     {"suite", "a shorter name", read_suite},
@@ -282,6 +288,7 @@ static bool step_read(struct verify_case *c, const char *value, struct drd_error
         return error_set(e, DRD_EXIT_USAGE, "%s", after_line ? after_line + 2 : why.message);
     }
     const bool is_added = !one.count || plan_add(&c->plan, one.step, e);
+    c->plan.is_of_earlier_release |= one.is_of_earlier_release;
     plan_fini(&one);
     return is_added;
 }
@@ -325,6 +332,9 @@ bool case_parse(struct verify_case *c, const char *text, struct drd_error *e)
     for (unsigned number = 1; is_good && rest; number++)
         is_good = line_read(c, strsep(&rest, "\n"), &has_head, e) || error_wrap(e, "line %u", number);
     free(copy);
+    if (c->plan.is_of_earlier_release)
+        *c->release = 0;
+    c->is_of_other_release = !text_is(c->release, version_full());
 
     if (is_good && (!*c->failure.fingerprint || !c->command.count))
         return error_set(e, DRD_EXIT_USAGE, "the line '%s' is missing; write the file again with drd verify --save",
@@ -467,6 +477,8 @@ void case_print(const struct verify_case *c, FILE *out)
 {
     char *steps = plan_text(&c->plan);
     fputs(HEAD " " VERSION "\n", out);
+    /* The counts stay those of the release that measured them. */
+    lines_print("release", c->is_of_other_release ? c->release : version_full(), out);
     if (*c->test)
         value_print("test", c->test, strlen(c->test), out);
     failure_print("failure", &c->failure, out);

@@ -430,6 +430,7 @@ static void variables_complete(const struct check *k, struct words *variables)
 bool verify_check(struct verify_result *r, const struct verify_options *o, struct drd_error *e)
 {
     struct check k = {.result = r, .subject = {.failure = r->subject.failure}, .options = o};
+    k.subject.is_of_other_release = r->subject.is_of_other_release;
     if (!r->baseline && !r->subject.need.nodes && case_failure_is_of_raft(&r->subject.failure))
         r->subject.need = (struct raft_reach){.nodes = 1, .led = 1}; /* Version 0.2.0 saved no need. */
     text_copy(r->subject.test, k.subject.test, sizeof k.subject.test);

@@ -23,7 +23,7 @@ struct stranger {
  * runs of the old build may lower that need. */
 struct survivor {
     struct raft_reach reach;
-    bool has_lost_source;
+    bool is_void; /* It has lost a source of facts, or lacks a fault or delay that it must have. */
     bool is_sample, is_shortened; /* The failure's own seed is no sample. */
 };
 
@@ -42,7 +42,7 @@ struct comparison {
     unsigned hidden;           /* runs of this attempt in which another failure may have come in place of the case's */
     struct survivor *survivor; /* of this attempt */
     size_t survivors;
-    bool has_lost_source; /* of any run; the result then has its reason */
+    bool has_void; /* The result then has its reason. */
     struct stranger *stranger;
     size_t strangers;
     unsigned earlier_runs, earlier_failed; /* of earlier attempts, if they had the result's failure */
@@ -236,26 +236,32 @@ static void passes_count(const struct comparison *c)
     const struct raft_reach *need = &c->check->subject.need;
     r->passes = r->shortened = r->blind = 0;
     for (const struct survivor *s = c->survivor; s < c->survivor + c->survivors; s++) {
-        const bool is_blind = s->has_lost_source || !raft_reach_covers(&s->reach, need);
+        const bool is_blind = s->is_void || !raft_reach_covers(&s->reach, need);
         r->blind += is_blind;
         r->passes += !is_blind && s->is_sample;
         r->shortened += !is_blind && s->is_sample && s->is_shortened;
-        if (is_blind && !s->has_lost_source && !c->has_lost_source)
+        if (is_blind && !s->is_void && !c->has_void)
             raft_reach_lack_words(&s->reach, need, r->why_blind, sizeof r->why_blind);
     }
 }
 
+/* The old build's count shows that the conditions work in its own release. In another release, each pass must show it. */
 static void survivor_add(struct comparison *c, const struct rerun *run)
 {
     const struct triage_result *result = &run->outcome->result;
+    const struct verify_case *subject = &c->check->subject;
+    char *unmet = subject->is_of_other_release ? rerun_unmet_line(&subject->plan, run->path) : NULL;
+    const bool is_void = result->has_lost_source || unmet;
     *ARRAY_ADD(c->survivor, c->survivors) = (struct survivor){.reach = result->raft_seen.reach,
-                                                              .has_lost_source = result->has_lost_source,
+                                                              .is_void = is_void,
                                                               .is_sample = run->variant->number != 0,
                                                               .is_shortened = run->is_shortened};
-    if (result->has_lost_source) {
-        c->has_lost_source = true;
+    c->has_void |= is_void;
+    if (result->has_lost_source)
         text_copy(result->note, c->result->why_blind, sizeof c->result->why_blind);
-    }
+    else if (unmet)
+        snprintf(c->result->why_blind, sizeof c->result->why_blind, "the line '%s' did not take effect", unmet);
+    free(unmet);
     passes_count(c);
 }
 
@@ -453,6 +459,8 @@ static enum verify_doubt fixed_doubt(const struct comparison *c)
 {
     const struct verify_case *old = &c->check->subject;
     const struct tally *t = &c->tally;
+    if (case_gap_of(old))
+        return DOUBT_RELEASE;
     if (t->unjudged && !outweighs_unchecked(c))
         return DOUBT_UNCHECKED;
     if (2 * (c->hidden + c->result->blind) >= t->runs || (!check_has_failed(c->check) && passes_missing(c)))

@@ -317,18 +317,12 @@ static void lines_anchor(struct old_build *b)
     programs_anchor(&b->programs, &b->diagnosis, &b->subject);
 }
 
-static bool is_unlisted_delay(const struct plan_step *s)
-{
-    const bool draws_holds = s->kind == PLAN_HOLDS && s->holds != SCHEDULE_ONLY_LISTED;
-    return draws_holds || s->kind == PLAN_DELAYS || s->kind == PLAN_INSIDE;
-}
-
 /* Of several delays that were never reduced, a cured test need not survive all at once. */
 bool conditions_own(struct old_build *b)
 {
     const struct plan *own = &b->origin.plan;
     const size_t delays = plan_delays(own);
-    if (!delays || (delays > 1 && !b->is_reduced) || plan_count(own, is_unlisted_delay))
+    if (!delays || (delays > 1 && !b->is_reduced) || plan_count(own, plan_draws_delays))
         return false;
 
     const uint64_t longest = b->options->delay ? b->options->delay : MAX(2 * b->diagnosis.fails_ns, BUSY_DELAY);
@@ -471,6 +465,21 @@ bool conditions_repeat(struct old_build *b, bool *is_repeated, struct drd_error 
     repetition_begin(b);
     const bool is_good = reruns_range(&b->reruns, 0, o->is_recorded ? PILOT_RUNS : 1, 0, RERUN_UNTIL_SAME, &t, e);
     *is_repeated = t.same > 0;
+    return is_good;
+}
+
+bool conditions_pilot(struct old_build *b, unsigned *failed, struct drd_error *e)
+{
+    struct variant v[PILOT_RUNS] = {{0}};
+    struct tally t = {0};
+    for (unsigned i = 1; i < PILOT_RUNS; i++)
+        v[i].number = PILOT_FIRST + i;
+    repetition_begin(b);
+    bool is_good = reruns_run(&b->reruns, v, 1, RERUN_ALL, &t, e);
+    if (is_good && t.same)
+        is_good = reruns_run(&b->reruns, v + 1, PILOT_RUNS - 1, RERUN_ALL, &t, e);
+    reruns_close(&b->reruns);
+    *failed = t.same;
     return is_good;
 }
 

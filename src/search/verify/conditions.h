@@ -45,6 +45,9 @@ bool conditions_plain(struct old_build *b);
 bool conditions_short(struct old_build *b);
 /* The run's own plan, or the usual one for a recording. `is_repeated`: the old build failed again within a few runs. */
 bool conditions_repeat(struct old_build *b, bool *is_repeated, struct drd_error *e);
+/* The same plan. `failed` counts how often the old build fails in a few runs, which are no samples. It is 0 unless the
+ * failure's own seed fails. */
+bool conditions_pilot(struct old_build *b, unsigned *failed, struct drd_error *e);
 /* The shrunk plan with a longer delay. `is_repeated`: the old build failed again with the failure's own seed. */
 bool conditions_shrink(struct old_build *b, bool *is_repeated, struct drd_error *e);
 

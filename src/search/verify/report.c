@@ -329,8 +329,8 @@ static void other_print(const struct verify_result *r, FILE *out)
     if (!*r->other.failure.fingerprint || is_shown)
         return;
     if (r->others)
-        fprintf(out, "ALSO       %u run%s failed in another way, as with the old build:\n", r->others,
-                r->others == 1 ? "" : "s");
+        fprintf(out, "ALSO       %u run%s failed in another way%s:\n", r->others, r->others == 1 ? "" : "s",
+                case_gap_of(&r->subject) == CASE_GAP_EVENTS ? "" : ", as with the old build");
     else
         fputs("ALSO       A run with other conditions failed in another way:\n", out);
     example_print(&r->other, out);
@@ -425,6 +425,32 @@ static void unmet_print(const struct verify_result *r, FILE *out)
                 kind ? "situation" : "bug");
 }
 
+static void gap_print(const struct verify_result *r, FILE *out)
+{
+    static const char *const gaps[CASE_GAPS] = {
+        [CASE_GAP_EVENTS] = "It names events by their numbers, which may now be other calls",
+        [CASE_GAP_DRAWN] = "A seed chooses its delays or faults, and may now choose others",
+        [CASE_GAP_SITUATION] = "It does not say in which situation the node broke the rule",
+        [CASE_GAP_RANDOM] = "Its failure needed the random numbers of one seed",
+        [CASE_GAP_TRIGGER] = "It has no fault or delay that DRD could see take effect",
+    };
+    const enum case_gap gap = case_gap_of(&r->subject);
+    assert(gap);
+    fprintf(out, "The case is from another release, so passing runs show no cure.\n           %s.\n", gaps[gap]);
+}
+
+static void renewal_print(const struct verify_result *r, FILE *out)
+{
+    fputs("NEXT       To save the case again, undo the fix. If the first command then\n"
+          "           says FAILS, run the second. Otherwise search for the failure again.\n"
+          "             drd verify ",
+          out);
+    text_shell(r->name, out);
+    fputs("\n             drd verify @ --save ", out);
+    text_shell(r->name, out);
+    fputc('\n', out);
+}
+
 static void verdict_print(const struct verify_result *r, bool color, FILE *out)
 {
     static const struct {
@@ -445,6 +471,8 @@ static void verdict_print(const struct verify_result *r, bool color, FILE *out)
                   "           Undo the change, run drd verify --save FILE, redo the change,\n"
                   "           and run drd verify FILE.\n",
                   out);
+        else if (r->doubt == DOUBT_RELEASE)
+            gap_print(r, out);
         else if (r->doubt == DOUBT_UNCHECKED)
             fputs("The unchecked runs may be those that would have failed.\n", out);
         else if (verify_doubt_is_of_rule(r->doubt))
@@ -489,8 +517,8 @@ void verify_print(const struct verify_result *r, bool color, FILE *out)
         text_plain(r->why_blind, out);
         fputc('\n', out);
     }
-    const bool is_doubt_relevant =
-        r->doubt == DOUBT_GONE || (r->doubt && !r->failed && !verify_doubt_is_of_rule(r->doubt));
+    const bool is_in_verdict = verify_doubt_is_of_rule(r->doubt) || r->doubt == DOUBT_RELEASE;
+    const bool is_doubt_relevant = r->doubt == DOUBT_GONE || (r->doubt && !r->failed && !is_in_verdict);
     if (is_doubt_relevant && !verify_doubt_hides(r->doubt) && !baseline_lacks_files(r->baseline))
         doubt_print(r, out);
     if (r->verdict != VERIFY_FAILS && r->environment.count)
@@ -502,6 +530,8 @@ void verify_print(const struct verify_result *r, bool color, FILE *out)
         none_remaining_print(&r->remains, out);
     other_print(r, out);
     harmless_print(r, out);
+    if (r->verdict == VERIFY_UNKNOWN && r->subject.is_of_other_release)
+        renewal_print(r, out);
 }
 
 static void own_print(const struct verify_result *r, FILE *out)

@@ -100,7 +100,8 @@ static void json_result(struct json_writer *j, const struct verify_result *r)
                                                [DOUBT_UNCHECKED] = "unchecked",
                                                [DOUBT_BLIND] = "not_seen",
                                                [DOUBT_UNMET] = "unreached",
-                                               [DOUBT_BROKEN] = "not_seen"};
+                                               [DOUBT_BROKEN] = "not_seen",
+                                               [DOUBT_RELEASE] = "no_old_build"};
     static const char *const stages[STAGES] = {[STAGE_REPEAT] = "repeat",
                                                [STAGE_VISIT] = "visit",
                                                [STAGE_CLOCK] = "clock",
@@ -171,12 +172,12 @@ static void junit_case(const struct verify_result *r, FILE *out)
     fclose(memory);
 
     junit_case_begin(r->name, verify_title(r), r->seconds, out);
-    if (r->verdict == VERIFY_UNKNOWN)
-        junit_element("skipped", NULL, "unknown", NULL, out);
     if (r->verdict == VERIFY_FAILS)
         junit_element("failure", NULL, r->failure.failure.title, text, out);
     else if (r->verdict == VERIFY_ERROR)
         junit_element("error", NULL, r->error.message, text, out);
+    else if (r->verdict == VERIFY_UNKNOWN)
+        junit_element("error", NULL, "unknown: the runs show neither a cure nor a failure", text, out);
     else
         junit_element("system-out", NULL, NULL, text, out);
     fputs(JUNIT_CASE_END, out);
@@ -188,10 +189,10 @@ void verify_junit(const struct verify_result *r, size_t count, FILE *out)
     double seconds = 0;
     for (size_t i = 0; i < count; i++)
         seconds += r[i].seconds;
+    const size_t errors = verify_count(r, count, VERIFY_ERROR) + verify_count(r, count, VERIFY_UNKNOWN);
     char *totals = xasprintf("name=\"drd verify\" tests=\"%zu\" failures=\"%zu\" errors=\"%zu\" time=\"%.3f\"", count,
-                             verify_count(r, count, VERIFY_FAILS), verify_count(r, count, VERIFY_ERROR), seconds);
-    fprintf(out, JUNIT_DECLARATION "<testsuites %s>\n<testsuite %s skipped=\"%zu\">\n", totals, totals,
-            verify_count(r, count, VERIFY_UNKNOWN));
+                             verify_count(r, count, VERIFY_FAILS), errors, seconds);
+    fprintf(out, JUNIT_DECLARATION "<testsuites %s>\n<testsuite %s skipped=\"0\">\n", totals, totals);
     for (size_t i = 0; i < count; i++)
         junit_case(&r[i], out);
     fputs(JUNIT_END, out);

@@ -11,6 +11,7 @@
 #include "explore/search_plan.h"
 #include "runner/ending.h"
 #include "runner/output.h"
+#include "simulate/simulate.h"
 #include "triage/known.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -180,23 +181,33 @@ bool rerun_could_show(const struct verify_case *c, const struct triage_result *r
     return !result->has_lost_source && raft_reach_covers(&result->raft_seen.reach, &c->need);
 }
 
-static bool holds_happened(const struct plan *p, const char *path)
+static const struct plan_step *unmet_hold(const struct plan *p, const char *path)
 {
     if (!plan_find(p, PLAN_HOLD))
-        return true;
+        return NULL;
 
     size_t count = 0;
     struct store *run = store_open(path, STORE_READ, NULL);
     struct run_hold *hold = run ? holds_read(run, &count) : NULL;
-    bool has_all = true;
-    for (size_t i = 0; has_all && i < p->count; i++) {
-        has_all = p->step[i].kind != PLAN_HOLD;
-        for (size_t k = 0; !has_all && k < count; k++)
-            has_all = hold[k].hold.key == p->step[i].hold.key;
+    const struct plan_step *unmet = NULL;
+    for (size_t i = 0; !unmet && i < p->count; i++) {
+        bool is_met = p->step[i].kind != PLAN_HOLD;
+        for (size_t k = 0; !is_met && k < count; k++)
+            is_met = hold[k].hold.key == p->step[i].hold.key;
+        unmet = is_met ? NULL : &p->step[i];
     }
     free(hold);
     store_close(run);
-    return has_all;
+    return unmet;
+}
+
+char *rerun_unmet_line(const struct plan *p, const char *path)
+{
+    struct store *run = store_open(path, STORE_READ, NULL);
+    char *line = run && store_fact(run, SIMULATE_UNMET_FACT, NULL, 0) ? store_fact_text(run, SIMULATE_UNMET_FACT) : NULL;
+    store_close(run);
+    const struct plan_step *hold = line ? NULL : unmet_hold(p, path);
+    return hold ? plan_line(hold) : line;
 }
 
 /* A fault after the plan's end is not needed for the failure. */
@@ -313,7 +324,7 @@ static bool outcome_count(struct reruns *r, const struct variant *v, const struc
         repeats_timeout(r, &o->result) ? r->subject->failure : rerun_failure(r->subject, &o->result);
     r->has_judged = true;
     t->runs++;
-    t->reached += !o->missed && faults_came(&r->subject->plan, o->world) && holds_happened(&r->subject->plan, path);
+    t->reached += !o->missed && faults_came(&r->subject->plan, o->world) && !unmet_hold(&r->subject->plan, path);
     if (case_is_same(r->subject, &f))
         t->same++;
     else if (case_is_other(r->subject, &f))

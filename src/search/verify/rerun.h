@@ -91,6 +91,8 @@ bool reruns_range(struct reruns *r, unsigned first, unsigned last, uint64_t dela
 bool reruns_bisect(struct reruns *r, unsigned variants, unsigned until, uint64_t *survives, uint64_t *fails,
                    struct drd_error *e);
 
+/* The first fault or delay of the plan that did not happen in the run, or NULL. The result is to be freed. */
+char *rerun_unmet_line(const struct plan *p, const char *path);
 /* Whether DRD could have seen the case's failure in a run with this result. */
 bool rerun_could_show(const struct verify_case *c, const struct triage_result *result);
 /* The failure of a run. Its fingerprint is "" if the run passed, or only broke a rule that is not the case's. */

@@ -44,6 +44,7 @@ enum verify_doubt {
     DOUBT_BLIND,        /* DRD could not have seen the failure in most runs */
     DOUBT_UNMET,        /* the situation of the broken rule came up too seldom */
     DOUBT_BROKEN,       /* a node may still break that rule */
+    DOUBT_RELEASE,      /* the case is from another release, and has a gap (enum case_gap) */
     DOUBTS
 };
 

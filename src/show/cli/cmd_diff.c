@@ -23,7 +23,7 @@
 #define SCREEN 60 /* lines */
 
 static struct {
-    bool stat, exit_code, verbose;
+    bool stat, verbose;
     const char *with;
     int64_t context;
     struct args_list nodes, kinds, ignored;
@@ -38,7 +38,6 @@ static const struct args_option rows[] = {
     {ARGS_STRING, 'w', "with", "BINARY", "repeat a run with another build of its program or of a shared library",
      &options.with},
     {ARGS_FLAG, 'v', "verbose", NULL, "list all changed functions that ran", &options.verbose},
-    {ARGS_FLAG, 0, "exit-code", NULL, "exit 1 if the runs differ (default)", &options.exit_code},
     {0},
 };
 

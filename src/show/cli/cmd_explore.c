@@ -32,7 +32,7 @@
 static const char *known, *seeds, *duration, *keep, *model, *until, *shard, *output, *merge;
 static const char *holds;
 static struct server_request server;
-static bool faults, resume, until_failure;
+static bool faults, resume;
 static int64_t jobs, runs, first, limit, recovery = RECOVERY_STANDARD;
 
 static const struct args_option options[] = {
@@ -59,12 +59,6 @@ static const struct args_option options[] = {
     {ARGS_STRING, 0, "shard", "I/N", "do share I of N of the search, and write its result into the directory of -o", &shard},
     {ARGS_STRING, 'o', "output", "DIR", "with --shard, the directory for the results of all shards", &output},
     {ARGS_STRING, 0, "merge", "DIR", "print the joint result of the shards in DIR", &merge},
-    {0},
-};
-
-static const struct args_option hidden_options[] = {
-    {ARGS_FLAG, 0, "until-failure", NULL, "do the same as --until failure", &until_failure},
-    {ARGS_OPTIONAL_CHOICE, 0, "holds", "mixed|none|short|long|delays", "do the same as --chaos", &holds},
     {0},
 };
 
@@ -377,8 +371,6 @@ static int run_explore(struct cmd_context *c)
     struct known file = {0};
     const struct known *baseline = known ? &file : NULL;
     int code;
-    if (until_failure && !until)
-        until = "failure";
     if (!service_command_prepare(c, model, true) || (known && !known_read(&file, known, &c->error)))
         code = cmd_failed(c);
     else
@@ -395,7 +387,6 @@ const struct drd_command cmd_explore = {
     .max = -1,
     .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES | CMD_PROBES | CMD_FOLDS,
     .options = options,
-    .hidden = hidden_options,
     .help = "Simulates CMD many times and explains each run. Most early runs with faults\n"
             "aim them by the nodes' roles and logs. Ctrl-C stops the search and prints the\n"
             "results so far; --resume continues it.\n"

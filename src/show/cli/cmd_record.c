@@ -27,11 +27,11 @@
 #define RUNS_STANDARD 1000
 #define NO_NUMBER INT64_MIN
 
-static const char *output, *procfile, *until, *holds, *keep = "always";
+static const char *output, *procfile, *until, *keep = "always";
 static struct args_list nodes, only, masked;
 static uint64_t max_size;
 static int64_t timeout; /* ms */
-static bool strict, no_pack, no_mask, chaos, until_failure, all_cpu_features;
+static bool strict, no_pack, no_mask, chaos, all_cpu_features;
 static int64_t seed = NO_NUMBER, runs = NO_NUMBER, jobs = NO_NUMBER;
 
 static const struct args_option options[] = {
@@ -58,15 +58,9 @@ static const struct args_option options[] = {
     {0},
 };
 
-static const struct args_option hidden_options[] = {
-    {ARGS_FLAG, 0, "until-failure", NULL, "do the same as --until failure", &until_failure},
-    {ARGS_OPTIONAL_CHOICE, 0, "holds", "mixed|none", "with mixed, do the same as --chaos", &holds},
-    {0},
-};
-
 static bool is_series(void)
 {
-    return until_failure || runs != NO_NUMBER;
+    return until || runs != NO_NUMBER;
 }
 
 /* All of --only, a line each, as the shim reads them. */
@@ -175,7 +169,7 @@ static int run_series(struct cmd_context *c)
 {
     struct refs_entry entry = {0};
     struct record_series series = {
-        .is_in_store = !output, .until_failure = until_failure, .packs = !strcmp(keep, "failure") && !no_pack,
+        .is_in_store = !output, .until_failure = until != NULL, .packs = !strcmp(keep, "failure") && !no_pack,
         .has_chaos = chaos, .is_seed_given = seed != NO_NUMBER, .seed = seed_choose(),
         .runs = runs == NO_NUMBER ? RUNS_STANDARD : (uint64_t)runs, .jobs = 1,
     };
@@ -223,8 +217,6 @@ static int run(struct cmd_context *c)
 {
     if (all_cpu_features)
         setenv(CPU_ENV_FEATURES, "all", 1);
-    until_failure = until_failure || until;
-    chaos = chaos || (holds && !strcmp(holds, "mixed"));
     if (!service_command_prepare(c, NULL, false) || !series_options_fit(c))
         return cmd_failed(c);
 
@@ -257,7 +249,6 @@ const struct drd_command cmd_record = {
     .max = -1,
     .flags = CMD_COMMAND | CMD_DRIVES | CMD_PROBES,
     .options = options,
-    .hidden = hidden_options,
     .help = "Records CMD and exits with its status. With --keep failure, --runs or --until,\n"
             "DRD also checks each run in which CMD exits with 0. It keeps the runs that did\n"
             "not pass and one that did. It exits with 1 if a run failed, and with 125 if a\n"

@@ -116,9 +116,9 @@ static void print_remaining(const struct shrink_result *r)
 static bool is_set_up(const struct plan_step *s)
 {
     static const bool sets_up[PLAN_LIMIT + 1] = {
-        [PLAN_LINES] = true, [PLAN_LOOPS] = true, [PLAN_PLACES] = true, [PLAN_INTERFACES] = true, [PLAN_COUNTER] = true,
-        [PLAN_POLLS] = true, [PLAN_WORKLOAD] = true, [PLAN_MEMORY] = true, [PLAN_PERMISSIONS] = true, [PLAN_SYNCS] = true,
-        [PLAN_JVM] = true, [PLAN_TURNS] = true, [PLAN_BUILT] = true, [PLAN_SIMULATOR] = true, [PLAN_LIMIT] = true, [PLAN_FILES] = true};
+        [PLAN_LINES] = true, [PLAN_LOOPS] = true, [PLAN_PLACES] = true, [PLAN_COUNTER] = true,
+        [PLAN_POLLS] = true, [PLAN_WORKLOAD] = true, [PLAN_MEMORY] = true, [PLAN_PERMISSIONS] = true,
+        [PLAN_JVM] = true, [PLAN_TURNS] = true, [PLAN_BUILT] = true, [PLAN_LIMIT] = true, [PLAN_FILES] = true};
     return sets_up[s->kind];
 }
 

@@ -77,20 +77,13 @@ static bool plan_load(struct plan *plan, const char *path, struct drd_error *e)
     char file[PATH_MAX];
     struct store *run = refs_resolve(path, file, NULL) ? store_open(file, STORE_READ, NULL) : NULL;
     char *text = run && store_fact(run, "plan", NULL, 0) ? store_fact_text(run, "plan") : plan_file_text(path, e);
+    const bool is_of_other_release = run && store_is_of_other_release(run);
     store_close(run);
     bool ok = text && (plan_read(plan, text, e) || error_wrap(e, "%s", plan_file_name(path)));
+    if (ok && (is_of_other_release || plan->is_of_earlier_release))
+        plan_file_note_release(plan_file_name(path));
     free(text);
     return ok;
-}
-
-static bool plan_choose(struct plan *plan, struct drd_error *e)
-{
-    if (!plan_file)
-        plan_append(plan, &(struct plan_step){.kind = PLAN_SIMULATOR, .value = SIMULATOR_NEWEST});
-    else if (!plan_load(plan, plan_file, e))
-        return false;
-    service_command_fit(plan);
-    return true;
 }
 
 static bool environment_load(char ***environment, const char *name, struct drd_error *e)
@@ -286,7 +279,7 @@ static int run(struct cmd_context *c)
     if (start_directory && !(output_choose(&entry, &c->error) && directory_enter(entry.path, &c->error)))
         return cmd_failed(c);
     struct plan plan = {0};
-    if (!plan_choose(&plan, &c->error) || !service_command_prepare(c, model_file, true)) {
+    if ((plan_file && !plan_load(&plan, plan_file, &c->error)) || !service_command_prepare(c, model_file, true)) {
         plan_fini(&plan);
         return cmd_failed(c);
     }
@@ -312,9 +305,7 @@ static int run(struct cmd_context *c)
     o.environment = environment;
     s.newest_file = (uint64_t)newest_file;
     s.visit_log = visit_log;
-    char parent[PATH_MAX], replacements[PATH_MAX], workload[PATH_MAX];
-    if (typed_is_service(c->argv) && server_part_find("drd_workload", workload, &(struct drd_error){0}))
-        s.own_workload = workload;
+    char parent[PATH_MAX], replacements[PATH_MAX];
     if (ok && overlay && !(s.overlay = realpath(overlay, replacements)))
         ok = error_set_errno(&c->error, DRD_EXIT_FATAL, "cannot open %s", overlay);
     if (ok && (follow_run || like)) {

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "cli/output.h"
+#include "cli/plan_file.h"
 #include "cli/service_command.h"
 #include "explore/explore.h"
 #include "explore/lost_check.h"
@@ -219,6 +220,8 @@ static bool case_save(const struct verify_result *r, struct drd_error *e)
         fputs(r->is_foreign ? "; its command comes from elsewhere, so read it before you add it to git\n" : "\n",
               stderr);
     }
+    if (is_saved && plan_count(&c->plan, plan_names_event))
+        cmd_warn("the failure needs the case's lines `event`, so another release of DRD cannot show a cure with it");
     free(path);
     return is_saved;
 }
@@ -233,6 +236,8 @@ static bool subject_read(struct session *s, struct verify_result *r)
         return refs_resolve(r->name, path, &r->error) && verify_baseline(r, path, &s->options, &r->error);
     if (!case_load(c, r->name, &r->error))
         return false;
+    if (c->is_of_other_release)
+        plan_file_note_release(r->name);
     r->is_foreign = !s->command && !case_is_own(r->name);
     if (r->is_foreign)
         confine_warn_if_lacking();

@@ -279,6 +279,15 @@ static bool changes_read(struct whatif *w, struct drd_error *e)
            error_set(e, DRD_EXIT_USAGE, "a recorded run needs a change or --from EVENT, to say where the simulation starts");
 }
 
+/* The user has taken the event from the run, so a rerun must have the same call there. */
+static bool run_confirm(const struct whatif *w, struct drd_error *e)
+{
+    uint64_t until = 0;
+    if (w->origin.is_of_other_release && w->process && !stream_time(w->view.store, w->process, w->event, &until, e))
+        return false;
+    return again_origin_confirm(&w->origin, until, e);
+}
+
 /* ---- running ---- */
 
 struct running {
@@ -465,7 +474,7 @@ static int status_of(const struct tally tally[2])
 static bool whatif_run(struct whatif *w, struct cmd_context *c, struct tally tally[2])
 {
     lost_check_watch();
-    bool ok = run_read(w, &c->error) && changes_read(w, &c->error) &&
+    bool ok = run_read(w, &c->error) && changes_read(w, &c->error) && run_confirm(w, &c->error) &&
               run_all(w, w->origin.result.fingerprint, tally, &c->error);
     /* what was recorded cannot be gone on from: that is all there is to tell */
     if (ok && *w->origin.recording && tally[0].broken == tally[0].runs && !tally[1].failed)

@@ -4,7 +4,15 @@
 #include <string.h>
 
 #include "cli/cmd.h"
+#include "util/text.h"
 #include "util/textfile.h"
+
+void plan_file_note_release(const char *name)
+{
+    fputs("drd: note: ", stderr);
+    text_plain(name, stderr);
+    fputs(" is from another release of DRD, whose simulator may have given other runs\n", stderr);
+}
 
 char *plan_file_text(const char *path, struct drd_error *e)
 {

@@ -4,6 +4,8 @@
 
 #include "simulate/model.h"
 
+/* Prints that another release made this plan, case or run. */
+void plan_file_note_release(const char *name);
 char *plan_file_text(const char *path, struct drd_error *e); /* to be freed; NULL: it cannot be read */
 const char *plan_file_name(const char *path);                /* for a message */
 bool model_file_read(struct model *model, const char *path, struct drd_error *e);

@@ -1,4 +1,4 @@
-/* `drd record --runs N` and `--until-failure`: the same command, recorded many times. */
+/* `drd record --runs N` and `--until failure`: the same command, recorded many times. */
 #ifndef DRD_CLI_RECORD_SERIES_H
 #define DRD_CLI_RECORD_SERIES_H
 

@@ -19,7 +19,7 @@
 #include "util/text.h"
 #include "util/units.h"
 
-static struct service_command chosen = {.version = SIMULATOR_NEWEST};
+static struct service_command chosen;
 
 const struct args_option service_options[] = {
     {ARGS_STRING, 0, "put", "REQUEST", "for a service, write like this: 'PUT /keys/KEY VALUE'", &chosen.put},
@@ -123,11 +123,6 @@ const struct service_command *service_command(void)
     return chosen.procfile ? &chosen : NULL;
 }
 
-void service_command_fit(const struct plan *plan)
-{
-    chosen.version = plan_version(plan);
-}
-
 /* Each restart would compile again, under faults. */
 static bool lines_check(const struct node_list *lines, struct drd_error *e)
 {
@@ -186,7 +181,7 @@ static void runtimes_export(bool is_simulated)
 static bool environment_export(const char *procfile, bool is_simulated, size_t *lines, struct drd_error *e)
 {
     struct procfile p = {0};
-    if (is_simulated && chosen.version >= SIMULATOR_INDEPENDENT)
+    if (is_simulated)
         host_name_forget();
     bool is_good = procfile_open(&p, procfile, cmd_warn_text, e) && dotenv_export(p.directory, cmd_warn_text, e) &&
                    procfile_addresses_read(&p, &chosen.addresses, (struct procfile_address[PROCFILE_NODES]){0}, e);
@@ -195,21 +190,6 @@ static bool environment_export(const char *procfile, bool is_simulated, size_t *
     *lines = p.lines.count;
     node_list_fini(&p.lines);
     return is_good;
-}
-
-/* A workload with a version chooses the processors of each run itself. */
-static void processors_export(const struct words *command)
-{
-    if (!typed_service_version(command->word))
-        setenv("GOMAXPROCS", "4", 0);
-}
-
-/* This tries the command, so the environment must be complete. A start script has no lines. */
-static bool hosts_export(const struct words *command, const char *directory, size_t lines, bool is_foreign,
-                         struct drd_error *e)
-{
-    const bool has_choice = lines && typed_service_version(command->word) >= SIMULATOR_ENDINGS;
-    return !has_choice || service_hosts_export(command->word, directory, lines, is_foreign, e);
 }
 
 bool service_command_prepare(struct cmd_context *c, const char *model, bool is_simulated)
@@ -233,8 +213,6 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
     words_add_all(&s->words, (char *[]){workload, "service", NULL});
     if (is_simulated)
         words_take(&s->words, xasprintf("--for=%" PRIu64, (uint64_t)((s->model.until + SECOND - 1) / SECOND)));
-    if (s->version >= SIMULATOR_INDEPENDENT)
-        words_take(&s->words, xasprintf(TYPED_SERVICE_VERSION "%d", s->version));
     if (s->put)
         words_add_all(&s->words, (char *[]){"--put", (char *)s->put, "--get", (char *)s->get, NULL});
     if (s->client)
@@ -246,12 +224,11 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
     if (s->is_script)
         words_add(&s->words, TYPED_SERVICE_SCRIPT);
     words_add(&s->words, s->procfile);
-    if (is_simulated)
-        processors_export(&s->words);
     c->argv = s->words.word;
     c->argc = (int)s->words.count;
     secrets_note(c->argv);
-    return !is_simulated || hosts_export(&s->words, "", lines, false, e);
+    /* This tries the command, so the environment must be complete. A start script has no lines. */
+    return !is_simulated || !lines || service_hosts_export(s->words.word, "", lines, false, e);
 }
 
 bool service_command_renew(struct words *command, const char *directory, bool is_foreign, struct drd_error *e)
@@ -263,7 +240,6 @@ bool service_command_renew(struct words *command, const char *directory, bool is
         return false;
     words_remove(command, 0);
     words_insert(command, 0, workload);
-    processors_export(command);
 
     const char *name = command->word[command->count - 1];
     char *procfile = *name != '/' && *directory ? xasprintf("%s/%s", directory, name) : xstrdup(name);
@@ -272,7 +248,7 @@ bool service_command_renew(struct words *command, const char *directory, bool is
         words_have(command->word, TYPED_SERVICE_SCRIPT) || environment_export(procfile, true, &lines, e);
     runtimes_export(true);
     free(procfile);
-    return is_good && hosts_export(command, directory, lines, is_foreign, e);
+    return is_good && (!lines || service_hosts_export(command->word, directory, lines, is_foreign, e));
 }
 
 void service_command_aim(struct search_options *o)

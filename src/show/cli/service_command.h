@@ -7,7 +7,6 @@
 #include "cli/cmd.h"
 #include "runner/words.h"
 #include "simulate/model.h"
-#include "simulate/plan.h"
 
 extern const struct args_option service_options[];
 
@@ -17,7 +16,6 @@ struct service_command {
     const char *put, *get, *client;
     struct args_list addresses;
     bool is_linearizable;
-    enum simulator_version version;
     char model_path[PATH_MAX];
     struct model model;
     struct words words;
@@ -27,8 +25,6 @@ struct service_command {
 bool service_command_parse(struct cmd_context *c, const struct args_option *const *tables);
 /* NULL if no Procfile was given. */
 const struct service_command *service_command(void);
-/* An old plan must get the workload that it was made with. Without this call, the workload is the newest. */
-void service_command_fit(const struct plan *plan);
 /* If a Procfile was given, this replaces the words of `c`, and gives this process the service's environment. `model` is
  * the user's file, or NULL. */
 bool service_command_prepare(struct cmd_context *c, const char *model, bool is_simulated);

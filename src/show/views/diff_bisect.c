@@ -205,11 +205,9 @@ static bool has_other_environment(const struct shrink_origin *o)
 static void simulation_print(const struct script *s, const char *seed)
 {
     const struct shrink_origin *o = &s->own.origin;
-    const struct plan_step *version = plan_find(&o->plan, PLAN_SIMULATOR);
-    const bool has_default_plan = o->plan.count == 1 && version && version->value == SIMULATOR_NEWEST;
     const uint64_t limit = MAX(o->limit, s->other.origin.limit);
     fprintf(s->out, "rm -f " STEP_RUN "; drd simulate --seed %s", seed);
-    if (!has_default_plan)
+    if (o->plan.count)
         run_print(s, " --plan ", &s->own, s->out);
     if (has_other_environment(o))
         run_print(s, " --environment ", &s->own, s->out);

@@ -193,7 +193,8 @@ bool twin_simulate(const struct run_view *run, const bool *wanted, const struct 
 {
     struct twin t = {.run = run, .wanted = wanted, .is_library = libraries->count > 0, .binary = binary, .path = out};
     words_add_all(&t.files, libraries->word);
-    const bool is_made = origin_check(&t, e) && again_facts_read(&t.origin, run->path, e) && path_choose(&t, e) &&
+    const bool is_made = origin_check(&t, e) && again_facts_read(&t.origin, run->path, e) &&
+                         again_origin_confirm(&t.origin, UINT64_MAX, e) && path_choose(&t, e) &&
                          programs_replace(&t, e) && twin_run(&t, e);
     if (!is_made)
         *out = '\0';

@@ -18,7 +18,7 @@ drd, seed, count, program = sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), sys
 COMMANDS = [
     ["explain", "--no-passing", "work/run.drd"],
     ["triage", "--jobs", "1", "work"],
-    ["explore", "--jobs", "1", "--runs", "1", "--holds", "none", "--", program],
+    ["explore", "--jobs", "1", "--runs", "1", "--chaos", "none", "--", program],
     ["verify", "--jobs", "1", "--runs", "2", "work/run.drd"],
 ]
 

@@ -197,20 +197,6 @@ static void hidden_options_are_listed_only_on_request(void **state)
     assert_non_null(strstr(out, "--no-rows"));
 }
 
-static void options_have_both_names(void **state)
-{
-    (void)state;
-    static const char *const options[] = {"--chaos", "--holds", "--holds none", "--until failure", "--until-failure",
-                                          "--keep failure", "--keep failures", "--keep all", "--keep always"};
-    char out[8192], words[64];
-    for (size_t i = 0; i < 2 * sizeof options / sizeof *options; i++) {
-        snprintf(words, sizeof words, "%s %s --help", i % 2 ? "record" : "explore", options[i / 2]);
-        assert_int_equal(drd(words, out, sizeof out), 0);
-        assert_null(strstr(out, "--holds"));
-        assert_null(strstr(out, "--until-failure"));
-    }
-}
-
 static void assert_fits(const char *words)
 {
     char out[8192];
@@ -251,7 +237,6 @@ int main(void)
         cmocka_unit_test(help_lists_the_kinds),
         cmocka_unit_test(every_command_has_help),       cmocka_unit_test(the_calls_are_listed),
         cmocka_unit_test(help_fits_80_columns),         cmocka_unit_test(help_shows_only_the_main_commands),
-        cmocka_unit_test(hidden_options_are_listed_only_on_request), cmocka_unit_test(options_have_both_names),
-    };
+        cmocka_unit_test(hidden_options_are_listed_only_on_request),    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

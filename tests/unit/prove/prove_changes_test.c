@@ -137,7 +137,7 @@ static void faults_are_left_out(void **state)
         {.kind = PLAN_FRESH, .at = 2},
         {.kind = PLAN_FAULT, .at = 3, .fault = {.kind = FAULT_HEAL, .nodes = 2, .names = "n1 n2"}},
         {.kind = PLAN_FAULT, .at = INT64_MAX, .fault = {.kind = FAULT_HEAL}}};
-    struct plan plan = {step, 4};
+    struct plan plan = {.step = step, .count = 4};
     size_t left_out[2], found = 0;
     (void)state;
     stage_open(&s, "T01");

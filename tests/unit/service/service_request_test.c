@@ -94,19 +94,9 @@ static void damaged_bytes_are_read(void **unused)
 
 #define GIVEN(status, text) (&(struct answer){ANSWER_GIVEN, status, text})
 
-static void only_varying_words_may_differ(void **unused)
+static void a_value_shows_in_base64(void **unused)
 {
     (void)unused;
-    static struct acknowledgements known;
-    acknowledgements_learn(&known, GIVEN(200, "code=0 id=ab-12 in 1.5ms"));
-    acknowledgements_learn(&known, GIVEN(200, "code=0 id=3f-ff in 20ms"));
-    acknowledgements_learn(&known, GIVEN(202, "queued"));
-    assert_true(acknowledgements_match(&known, GIVEN(200, "code=0 id=ee-e7 in 1s")));
-    assert_false(acknowledgements_match(&known, GIVEN(200, "code=1 id=ee-e7 in 1s")));
-    assert_false(acknowledgements_match(&known, GIVEN(200, "code=0 id=-1 in 1s")));
-    assert_false(acknowledgements_match(&known, GIVEN(200, "code=0 id=0 in 1s")));
-    assert_false(acknowledgements_match(&known, GIVEN(200, "code=0")));
-    assert_false(acknowledgements_match(&known, GIVEN(202, "queued")));
     assert_true(answer_shows(GIVEN(200, "\"djAwMDAwMDFhYmNk\""), "v0000001abcd"));
     assert_false(answer_shows(GIVEN(200, "\"djAwMDAwMDFhYmNk\""), "v0000002abcd"));
 }
@@ -205,7 +195,7 @@ int main(void)
         cmocka_unit_test(requests_are_filled),
         cmocka_unit_test(half_an_answer_is_none),
         cmocka_unit_test(damaged_bytes_are_read),
-        cmocka_unit_test(only_varying_words_may_differ),
+        cmocka_unit_test(a_value_shows_in_base64),
         cmocka_unit_test(interim_answers_are_dropped),
         cmocka_unit_test(acknowledgements_are_told_from_refusals),
         cmocka_unit_test(an_id_does_not_come_again),

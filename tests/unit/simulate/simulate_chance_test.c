@@ -90,7 +90,7 @@ static size_t draws_add(struct map *seen, struct chance *c)
 }
 
 /* How many numbers come a second time, in all kinds of streams under neighbouring seeds. */
-static size_t repeats_count(enum simulator_version version)
+static size_t repeats_count(void)
 {
     const enum chance_stream streams[] = {STREAM_TURNS, STREAM_FILE_TIMES, STREAM_DAMAGED_FILE, STREAM_DAMAGED_PLACE,
                                           STREAM_STRIKE};
@@ -99,9 +99,8 @@ static size_t repeats_count(enum simulator_version version)
     size_t draws = 0;
     for (uint64_t seed = 0; seed < 10; seed++) {
         struct machine *m = machine_of(seed);
-        m->version = version;
         for (size_t i = 0; i < sizeof streams / sizeof *streams; i++) {
-            chance_seeded(m, &c, seed, streams[i]);
+            chance_seeded(&c, seed, streams[i]);
             draws += draws_add(&seen, &c);
         }
         for (enum chance_kind kind = CHANCE_CONNECTION; kind <= CHANCE_CRASH; kind++) {
@@ -120,20 +119,7 @@ static size_t repeats_count(enum simulator_version version)
 static void streams_share_no_number(void **state)
 {
     (void)state;
-    assert_int_equal(repeats_count(SIMULATOR_NEWEST), 0);
-    assert_int_not_equal(repeats_count(SIMULATOR_LINUX), 0);
-}
-
-static void old_plans_keep_their_shifted_streams(void **state)
-{
-    (void)state;
-    struct machine *m = machine_of(7);
-    struct chance first;
-    m->version = SIMULATOR_LINUX;
-    chance_named(m, &first, CHANCE_NUMBERS, "n1", "kv");
-    chance_next(&first);
-    assert_int_equal(first_draw(m, CHANCE_NUMBERS, "n1", "kv"), chance_next(&first));
-    machine_gone(m);
+    assert_int_equal(repeats_count(), 0);
 }
 
 int main(void)
@@ -142,7 +128,6 @@ int main(void)
         cmocka_unit_test(order_does_not_count),
         cmocka_unit_test(names_kinds_ordinals_and_seeds_differ),
         cmocka_unit_test(streams_share_no_number),
-        cmocka_unit_test(old_plans_keep_their_shifted_streams),
         cmocka_unit_test(all_of_the_range_is_drawn),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

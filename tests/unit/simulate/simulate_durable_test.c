@@ -11,7 +11,6 @@
 #define PAGE 4096u
 #define SEEDS 200
 
-static enum simulator_version version;
 static struct machine *machine;
 static struct process process = {.node = 1}, other = {.node = 2};
 static struct task task = {.process = &process};
@@ -24,7 +23,6 @@ static int begin(void **state)
     machine->box = calloc(1, sizeof *machine->box);
     snprintf(machine->node[1].name, sizeof machine->node[1].name, "a");
     machine->nodes = 3;
-    machine->version = version;
     machine->tree = tree_create(machine);
     machine->asking = &task;
     directory = inode_create(machine, S_IFDIR | 0755);
@@ -323,15 +321,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_rename_is_there_or_not, begin, end),
         cmocka_unit_test_setup_teardown(a_sync_commits_and_so_do_five_seconds, begin, end),
         cmocka_unit_test_setup_teardown(another_node_keeps_all, begin, end),
-    };
-    const struct CMUnitTest newest[] = {
         cmocka_unit_test_setup_teardown(an_append_survives_only_with_earlier_names, begin, end),
         cmocka_unit_test_setup_teardown(a_node_does_not_lose_what_another_wrote, begin, end),
         cmocka_unit_test_setup_teardown(random_changes_lose_nothing_that_was_synced, begin, end),
     };
-    int failed = 0;
-    for (version = SIMULATOR_FIRST; version <= SIMULATOR_NEWEST; version++)
-        failed += cmocka_run_group_tests(tests, NULL, NULL);
-    version = SIMULATOR_NEWEST;
-    return failed + cmocka_run_group_tests(newest, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -137,7 +137,7 @@ static void a_choice_may_be_optional(void **state)
     assert_true(parse(true, "--chaos program"));
     assert_string_equal(got.chaos, "mixed");
     assert_string_equal(*rest, "program");
-    assert_true(parse(true, "--keep failures --chaos"));
+    assert_true(parse(true, "--keep failure --chaos"));
     assert_string_equal(got.chaos, "mixed");
     assert_string_equal(got.keep, "failure");
     refuse("--chaos=some", "--chaos takes mixed|none, not 'some'");

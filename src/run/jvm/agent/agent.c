@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <drd/drd.h>
@@ -242,13 +241,11 @@ static bool libraries_load(const char *path)
     return library_add(name, text);
 }
 
-/* Breakpoints change the order of threads, and an old plan must give the run that it gave without these places. */
-static void places_choose(void)
+static void places_enable(void)
 {
-    const int allowed = prctl(JAVA_PLACES_CALL, 0, 0, 0, 0);
     for (struct library *l = libraries; l < libraries + library_count; l++) {
-        l->reads_messages = l->file.has_messages && (allowed >= JAVA_PLACES_MESSAGES || l->is_users);
-        l->reads_applies = allowed >= JAVA_PLACES_APPLIES || l->is_users;
+        l->reads_messages = l->file.has_messages;
+        l->reads_applies = true;
     }
 }
 
@@ -281,7 +278,7 @@ JNIEXPORT jint JNICALL Agent_OnLoad(JavaVM *vm, char *options, void *reserved)
     if (!libraries_load(options) || (*vm)->GetEnv(vm, (void **)&agent_jvmti, JVMTI_VERSION_1_2) != JNI_OK)
         return JNI_ERR;
     agent_is_unasked = has_property("drd.test");
-    places_choose();
+    places_enable();
 
     /* A JVM grants these only now, before it is known whether a probed class will be loaded. */
     const jvmtiCapabilities capabilities = {.can_generate_breakpoint_events = 1,

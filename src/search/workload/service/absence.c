@@ -74,8 +74,6 @@ bool key_is_decided(const struct write *last, struct write *const *marks, uint64
 
 void reads_report(const struct service *s)
 {
-    if (!IS_PATIENT(s))
-        return;
     struct map keys = {0};
     for (const struct exchange *x = s->first; x; x = x->next) {
         const bool is_read_back = x->call > s->faults_ended && x->write->put->call <= s->faults_ended;
@@ -89,8 +87,6 @@ void reads_report(const struct service *s)
 /* Nothing shows that the value is lost, so this is not the promise `durable`. */
 void unanswered_report(struct node *n, struct write *w)
 {
-    if (!IS_PATIENT(n->service)) /* The node has had only a few seconds. */
-        workload_unchecked("%s does not answer a read of \"%s\"", n->line->name, w->key);
     const struct exchange *read = service_get(n, w);
     if (!read_is_unanswered(read))
         workload_unchecked("%s answered a read of \"%s\" only after its time to recover", n->line->name, w->key);

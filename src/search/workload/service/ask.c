@@ -62,7 +62,7 @@ static struct answer socket_ask(const struct node *n, enum request_kind kind, co
         const long size = tcp_receive(fd, piece, sizeof piece, deadline, &e);
         if (size > 0)
             buffer_add(&bytes, piece, (size_t)size);
-        if (kind == REQUEST_HTTP && n->service->is_sparing)
+        if (kind == REQUEST_HTTP)
             answer_drop_interim(&bytes);
         goes_on = size && !answer_parse(&a, kind, &bytes, size < 0);
     }
@@ -136,7 +136,7 @@ struct write *service_put(struct node *n, struct write *replaces)
     const unsigned number = (unsigned)s->writes % 10000000;
     *ARRAY_ADD(s->write, s->writes) = w;
     *w = (struct write){.put = exchange_create(n, OPERATION_PUT, w), .replaces = replaces};
-    const int digits = s->is_sparing && number >= 1000 ? 7 : 3;
+    const int digits = number >= 1000 ? 7 : 3;
     snprintf(w->key, sizeof w->key, "%sk%0*u", s->is_simulated ? "" : s->tag, digits, number);
     snprintf(w->value, sizeof w->value, "v%07u%s", number, s->tag);
     if (replaces) {

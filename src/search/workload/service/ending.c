@@ -78,7 +78,7 @@ static struct difference key_compare(struct ending *e, struct write *last)
 {
     struct service *s = e->service;
     struct write *promised = write_is_acknowledged(last) ? last : last->replaces;
-    while (s->is_sparing && promised && !write_is_acknowledged(promised))
+    while (promised && !write_is_acknowledged(promised))
         promised = promised->replaces;
     const struct write *oldest = NULL;
     struct difference d = {0};
@@ -87,7 +87,7 @@ static struct difference key_compare(struct ending *e, struct write *last)
             continue;
         const struct exchange *read = service_get(n, last);
         struct write *w = read->shown;
-        if (IS_PATIENT(s) ? read_is_unanswered(read) : read->answer.kind < ANSWER_REFUSED)
+        if (read_is_unanswered(read))
             return (struct difference){.write = promised, .lacks = n, .is_unanswered = true};
         if (!d.lacks || is_before(w, oldest)) {
             d.lacks = n;
@@ -129,7 +129,7 @@ static struct difference keys_compare(struct ending *e)
 /* The other keys matter only once the key that differed is equal. */
 static struct difference difference_find(struct ending *e, const struct difference *before)
 {
-    if (!before->write || !e->service->is_sparing)
+    if (!before->write)
         return keys_compare(e);
     struct difference d = key_compare(e, before->last);
     d.last = before->last;
@@ -147,13 +147,64 @@ static void difference_report(const struct ending *e, const struct difference *d
     reads_report(e->service);
     if (d->is_unanswered)
         unanswered_report(d->lacks, w);
-    if (!d->has) /* Before version 2, the opening write counts also if its status was 202. */
+    if (!d->has)
         workload_broken(&p, "%s %s \"%s\", and %s", w->put->node->line->name,
                         write_is_acknowledged(w) ? "acknowledged" : "stored", w->key,
                         e->current == e->service->nodes ? "no node has it" : "it cannot be read");
     p.name = "equal";
     p.node_name = d->lacks->line->name;
     workload_broken(&p, "%s lacks the write of \"%s\", which %s has", p.node_name, w->key, d->has->line->name);
+}
+
+/* Reads that hang are slow, and the search must not use up the run's time. */
+static struct difference other_kind_find(struct ending *e, const struct difference *first)
+{
+    const struct service *s = e->service;
+    const uint64_t deadline = workload_now() + LASTING;
+    for (size_t i = s->first_checked; i < e->writes && workload_now() < deadline; i++) {
+        struct write *w = s->write[i];
+        const bool is_promised = write_is_acknowledged(w) && !w->replaced_by && (!w->replaces || s->can_replace);
+        if (w == first->last || w->is_skipped || !is_promised)
+            continue;
+        struct difference d = key_compare(e, w);
+        d.last = w;
+        if (d.write && d.is_unanswered != first->is_unanswered)
+            return d;
+    }
+    return (struct difference){0};
+}
+
+static bool difference_lasts(struct ending *e, const struct difference *d, uint64_t began)
+{
+    const uint64_t since = workload_now();
+    for (;;) {
+        workload_sleep(LASTING / 2);
+        const struct difference now = key_compare(e, d->last);
+        const bool is_same = now.write == d->write && now.lacks == d->lacks && now.is_unanswered == d->is_unanswered;
+        if (!is_same || !marks_stay(e))
+            return false;
+        if (workload_now() - since < LASTING)
+            continue;
+        const uint64_t waited = workload_now() - began;
+        if (key_is_decided(d->last, e->shown, waited))
+            return true;
+        if (waited > RECOVERY_SECONDS * SECOND)
+            return false;
+    }
+}
+
+/* A missing value and an unanswered key are different bugs, and a known one must not hide the other. */
+static void differences_report(struct ending *e, const struct difference *first, uint64_t began)
+{
+    const struct difference second = other_kind_find(e, first);
+    const struct difference *reported = first;
+    if (second.write && difference_lasts(e, &second, began)) {
+        const struct difference *unanswered = first->is_unanswered ? first : &second;
+        unanswered_note(unanswered->lacks, unanswered->write);
+        reported = first->is_unanswered ? &second : first;
+    }
+    key_compare(e, reported->last); /* The report quotes each node's last read. */
+    difference_report(e, reported);
 }
 
 /* Whether the service waits for nodes that are not restarted any more. A majority may still recover without them. */
@@ -207,7 +258,7 @@ static bool samples_extend(struct ending *e)
 {
     struct service *s = e->service;
     const struct write_counts before = writes_count(s, s->faults_began, s->faults_ended);
-    if (!s->is_sparing || e->has_more_samples || !before.unjudged)
+    if (e->has_more_samples || !before.unjudged)
         return false;
     e->has_more_samples = true;
     const size_t first = s->writes;
@@ -224,8 +275,7 @@ static bool samples_extend(struct ending *e)
 
 static void kept_report(const struct ending *e)
 {
-    if (e->service->is_sparing)
-        coverage_check(e->service);
+    coverage_check(e->service);
     workload_log("DRD done " WORKLOAD_READ_BACK " count=%zu", e->read_back);
     if (e->current > 1 && request_reaches_each_node(e->service, e->service->get, e->service->get_kind))
         workload_log("DRD done " WORKLOAD_COMPARED);
@@ -247,7 +297,7 @@ void service_check(struct service *s)
         workload_sleep(MIN(PAUSE_LEAST + waited / 4, PAUSE_MOST));
         marks_look(&e);
 
-        const bool awaits_node = s->is_sparing && waited < UNREAD_PATIENCE && node_unread(s);
+        const bool awaits_node = waited < UNREAD_PATIENCE && node_unread(s);
         if (e.current && !node_behind(&e) && !awaits_node) {
             acknowledgements_renew(&e);
             struct difference d = difference_find(&e, &before);
@@ -260,65 +310,14 @@ void service_check(struct service *s)
             before = marks_stay(&e) ? d : (struct difference){0};
             if (!is_same || !before.write)
                 since = workload_now();
-            if (workload_now() - since >= LASTING && (!IS_PATIENT(s) || key_is_decided(d.last, e.shown, waited)))
-                IS_PATIENT(s) ? differences_report(&e, &d, began) : difference_report(&e, &d);
+            if (workload_now() - since >= LASTING && key_is_decided(d.last, e.shown, waited))
+                differences_report(&e, &d, began);
             compared = waited;
         }
         if (waited > RECOVERY_SECONDS * SECOND)
-            deadline_report(&e, s->is_sparing && compared + 2 * LASTING > waited, began, RECOVERY_SECONDS);
+            deadline_report(&e, compared + 2 * LASTING > waited, began, RECOVERY_SECONDS);
         if (is_hopeless(&e))
             deadline_report(&e, false, began, (int)(waited / SECOND));
     }
     kept_report(&e);
-}
-
-/* Reads that hang are slow, and the search must not use up the run's time. */
-static struct difference other_kind_find(struct ending *e, const struct difference *first)
-{
-    const struct service *s = e->service;
-    const uint64_t deadline = workload_now() + LASTING;
-    for (size_t i = s->first_checked; i < e->writes && workload_now() < deadline; i++) {
-        struct write *w = s->write[i];
-        const bool is_promised = write_is_acknowledged(w) && !w->replaced_by && (!w->replaces || s->can_replace);
-        if (w == first->last || w->is_skipped || !is_promised)
-            continue;
-        struct difference d = key_compare(e, w);
-        d.last = w;
-        if (d.write && d.is_unanswered != first->is_unanswered)
-            return d;
-    }
-    return (struct difference){0};
-}
-
-static bool difference_lasts(struct ending *e, const struct difference *d, uint64_t began)
-{
-    const uint64_t since = workload_now();
-    for (;;) {
-        workload_sleep(LASTING / 2);
-        const struct difference now = key_compare(e, d->last);
-        const bool is_same = now.write == d->write && now.lacks == d->lacks && now.is_unanswered == d->is_unanswered;
-        if (!is_same || !marks_stay(e))
-            return false;
-        if (workload_now() - since < LASTING)
-            continue;
-        const uint64_t waited = workload_now() - began;
-        if (key_is_decided(d->last, e->shown, waited))
-            return true;
-        if (waited > RECOVERY_SECONDS * SECOND)
-            return false;
-    }
-}
-
-/* A missing value and an unanswered key are different bugs, and a known one must not hide the other. */
-void differences_report(struct ending *e, const struct difference *first, uint64_t began)
-{
-    const struct difference second = other_kind_find(e, first);
-    const struct difference *reported = first;
-    if (second.write && difference_lasts(e, &second, began)) {
-        const struct difference *unanswered = first->is_unanswered ? first : &second;
-        unanswered_note(unanswered->lacks, unanswered->write);
-        reported = first->is_unanswered ? &second : first;
-    }
-    key_compare(e, reported->last); /* The report quotes each node's last read. */
-    difference_report(e, reported);
 }

@@ -1,4 +1,4 @@
-/* The client's history: every request with its answer. From version 2 on, the run gets it as marks. */
+/* The client's history: every request with its answer. The run gets it as marks. */
 #include "workload/service/service.h"
 
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 #define PART_MOST 400 /* bytes of a request or an answer in a mark */
 #define POOL_SIZE 32768
 
-/* A heap that grows makes calls, which an older command did not make. */
+/* A heap that grows makes system calls, which the run would have to store. */
 struct exchange *exchange_create(struct node *n, enum operation_kind kind, struct write *w)
 {
     static struct exchange pool[POOL_SIZE];
@@ -70,9 +70,7 @@ static enum operation_outcome outcome_of(const struct exchange *x)
         return OPERATION_UNANSWERED;
     if (x->kind == OPERATION_GET)
         return x->answer.kind == ANSWER_GIVEN ? OPERATION_DONE : OPERATION_REFUSED;
-    const bool matches = s->is_sparing ? likeness_matches(&s->likeness, &x->answer)
-                                       : acknowledgements_match(&s->acknowledgements, &x->answer);
-    return matches ? OPERATION_DONE : OPERATION_REFUSED;
+    return likeness_matches(&s->likeness, &x->answer) ? OPERATION_DONE : OPERATION_REFUSED;
 }
 
 static struct write *write_shown(const struct answer *a, struct write *w)
@@ -94,8 +92,7 @@ void exchange_begin(struct exchange *x, const char *request)
     x->call = ++s->moment;
     *(s->latest ? &s->latest->next : &s->first) = x;
     s->latest = x;
-    if (s->is_sparing)
-        request_mark(x, request);
+    request_mark(x, request);
 }
 
 static void read_end(struct exchange *x)
@@ -118,10 +115,10 @@ void exchange_end(struct exchange *x, struct answer a)
     x->answered = ++s->moment;
     if (x->kind == OPERATION_GET)
         read_end(x);
-    else if (s->is_sparing && !x->write->replaces) /* An id may come from the key. */
+    else if (!x->write->replaces) /* An id may come from the key. */
         likeness_learn(&s->likeness, FORM_SEEN, &a);
     x->outcome = outcome_of(x);
-    if (s->is_sparing && x->call)
+    if (x->call)
         answer_mark(x);
 }
 
@@ -136,7 +133,7 @@ void writes_judge(struct service *s)
         const enum operation_outcome before = x->outcome;
         if (x->kind == OPERATION_PUT && x->answered && !x->write->is_skipped)
             x->outcome = outcome_of(x);
-        if (s->is_sparing && x->outcome != before)
+        if (x->outcome != before)
             mark_leave(MARK_OUTCOME, x, x->outcome, "");
     }
 }
@@ -144,10 +141,7 @@ void writes_judge(struct service *s)
 void acknowledgement_add(const struct write *sample)
 {
     struct service *s = sample->put->node->service;
-    if (s->is_sparing)
-        likeness_learn(&s->likeness, sample->replaces ? FORM_REPLACING : FORM_SAMPLE, &sample->put->answer);
-    else
-        acknowledgements_learn(&s->acknowledgements, &sample->put->answer);
+    likeness_learn(&s->likeness, sample->replaces ? FORM_REPLACING : FORM_SAMPLE, &sample->put->answer);
     writes_judge(s);
 }
 

@@ -48,9 +48,9 @@ static size_t rank_of(const struct node *n, size_t rank, bool spares_peers)
 static struct write *rank_try(struct service *s, size_t rank, bool spares_peers, uint64_t pause, struct best *b)
 {
     for (struct node *n = s->node; n < s->node + s->nodes; n++) {
-        const bool waits = !n->ports || (s->is_sparing && spares_peers && target_may_open_later(n));
+        const bool waits = !n->ports || (spares_peers && target_may_open_later(n));
         if (!n->is_named)
-            n->target = waits ? (struct port){0} : n->port[rank_of(n, rank, s->is_sparing && spares_peers)];
+            n->target = waits ? (struct port){0} : n->port[rank_of(n, rank, spares_peers)];
         n->answers = false;
     }
     const size_t first = round_put(s);
@@ -66,7 +66,7 @@ static struct write *rank_try(struct service *s, size_t rank, bool spares_peers,
 static bool has_rank(const struct service *s, size_t rank, bool spares_peers)
 {
     for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
-        if (s->is_sparing && spares_peers && !n->is_named && target_may_open_later(n))
+        if (spares_peers && !n->is_named && target_may_open_later(n))
             return !rank; /* That node may be the leader. */
     }
     for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
@@ -76,9 +76,9 @@ static bool has_rank(const struct service *s, size_t rank, bool spares_peers)
     return !rank;
 }
 
-static bool are_peers_spared(const struct service *s, const struct best *b, uint64_t waited)
+static bool are_peers_spared(const struct best *b, uint64_t waited)
 {
-    return (b->kind >= ANSWER_REFUSED && waited < PEERS_SPARED) || (s->is_sparing && waited < LATE_PORT);
+    return (b->kind >= ANSWER_REFUSED && waited < PEERS_SPARED) || waited < LATE_PORT;
 }
 
 static struct write *first_write(struct service *s)
@@ -88,8 +88,8 @@ static struct write *first_write(struct service *s)
     for (uint64_t waited = 0; waited < LEARN_PATIENCE; waited = workload_now() - began) {
         nodes_tend(s);
         ports_rank(s);
-        for (size_t rank = 0; has_rank(s, rank, are_peers_spared(s, &b, waited)); rank++) {
-            struct write *w = rank_try(s, rank, are_peers_spared(s, &b, waited), SPREAD + waited / 4, &b);
+        for (size_t rank = 0; has_rank(s, rank, are_peers_spared(&b, waited)); rank++) {
+            struct write *w = rank_try(s, rank, are_peers_spared(&b, waited), SPREAD + waited / 4, &b);
             if (w)
                 return w;
         }
@@ -97,24 +97,6 @@ static struct write *first_write(struct service *s)
     if (*b.get)
         workload_unchecked("no write could be read back: %s, and then %s", b.put, b.get);
     workload_unchecked("no write succeeded: %s", b.put);
-}
-
-/* Before version 2, this is the only look at a node that listens late, or has other ports than the one that wrote. */
-static void target_mend(struct node *n, struct write *w)
-{
-    if (n->is_named || (n->answers && n->ports == w->put->node->ports))
-        return;
-    struct port chosen = n->answers ? n->target : (struct port){0};
-    for (size_t i = 0; i < n->ports && n->port[i].peers <= MAX(n->port->peers, w->put->node->target.peers); i++) {
-        n->target = n->port[i];
-        n->answers = false;
-        if (service_shows(n, w))
-            return;
-        if (n->answers && !chosen.number)
-            chosen = n->target;
-    }
-    n->answers = chosen.number != 0;
-    n->target = n->answers ? chosen : *n->port;
 }
 
 /* Returns how many nodes answer, but lack a write that another shows. */
@@ -267,10 +249,7 @@ static struct samples samples_take(struct service *s)
     s->opening = NULL;
     struct write *opening = s->opening = first_write(s);
     ports_rank(s);
-    if (s->is_sparing)
-        targets_find(s);
-    for (struct node *n = s->node; !s->is_sparing && n < s->node + s->nodes; n++)
-        target_mend(n, opening);
+    targets_find(s);
 
     const size_t first = s->writes;
     for (int round = 0; round < SAMPLE_ROUNDS; round++)
@@ -283,7 +262,7 @@ static struct samples samples_take(struct service *s)
         workload_sleep(SPREAD << round);
         lacking = readers_find(s, first, end);
     }
-    if (s->is_sparing && lacking)
+    if (lacking)
         readers_confirm(s, first, end);
     s->can_replace = s->readers && write_is_readable(again);
     return (struct samples){first, end, again};
@@ -292,17 +271,15 @@ static struct samples samples_take(struct service *s)
 void service_learn(struct service *s)
 {
     s->patience = FIRST_PATIENCE;
-    if (s->is_sparing)
-        peers_await(s);
+    peers_await(s);
     struct samples taken = samples_take(s);
-    if (s->is_sparing && !s->can_replace) /* An election may have met the samples. */
+    if (!s->can_replace) /* An election may have met the samples. */
         taken = samples_take(s);
     if (!s->readers)
         workload_unchecked("no node shows all writes, even without faults; if nodes must be told to join, do that in "
                            "a line \"release: COMMAND\"");
 
-    if (s->is_sparing)
-        others_learn(s, taken.first, taken.end);
+    others_learn(s, taken.first, taken.end);
     acknowledgement_add(s->opening);
     if (s->can_replace)
         acknowledgement_add(taken.again);

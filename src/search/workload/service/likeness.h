@@ -1,4 +1,4 @@
-/* Whether an answer to a write is an acknowledgement, from version 2 on. Some services refuse with status 200, so an
+/* Whether an answer to a write is an acknowledgement. Some services refuse with status 200, so an
  * answer must be like the samples, which are answers to writes that could be read back without faults.
  *
  * It must have the fields that all samples have, and no other field than some sample has. A word may be new only if it

@@ -180,9 +180,9 @@ void nodes_start(struct service *s)
         if (text_is(line->name, PROCFILE_RELEASE))
             last = line->command;
         else
-            s->node[s->nodes++] = (struct node){.service = s, .line = line, .program.has_pipes = IS_PATIENT(s)};
+            s->node[s->nodes++] = (struct node){.service = s, .line = line};
     }
-    for (size_t i = 0; s->is_simulated && s->is_sparing && !s->has_script && i < s->nodes; i++)
+    for (size_t i = 0; s->is_simulated && !s->has_script && i < s->nodes; i++)
         host_create(&s->node[i]);
 
     bool has_server = false;
@@ -239,13 +239,10 @@ void nodes_repair(struct service *s, bool is_first)
             continue;
         if (is_first)
             cluster_node_repair(n->line->name);
-        else if (s->is_sparing)
-            node_restart(n);
         else
-            cluster_fault(NULL, "restart %s", n->line->name);
+            node_restart(n);
     }
-    if (IS_PATIENT(s))
-        programs_renew(s);
+    programs_renew(s);
 }
 
 /* ---- the end of a real run ---- */

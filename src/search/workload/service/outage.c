@@ -12,7 +12,7 @@ static void reach_check(const struct service *s)
 {
     for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
         const bool has_port = n->is_named ? n->target.number != 0 : n->has_listened;
-        const bool is_missed = s->is_sparing ? has_port && !n->answers && !n->was_reached : !n->answers;
+        const bool is_missed = has_port && !n->answers && !n->was_reached;
         if (n->pid && is_missed)
             workload_unchecked("no write can be read after the faults, but no request has reached %s, which may lead",
                                n->line->name);

@@ -36,7 +36,7 @@ static void port_add(struct node *n, struct port p)
     if (n->ports == PORTS_MOST || (at < n->ports && n->port[at].number == p.number))
         return;
     memmove(&n->port[at + 1], &n->port[at], (n->ports++ - at) * sizeof p);
-    n->port[at] = IS_PATIENT(n->service) ? port_unmap(p) : p;
+    n->port[at] = port_unmap(p);
     n->has_listened = true;
 }
 
@@ -136,8 +136,7 @@ void ports_rank(struct service *s)
     for (struct node *n = s->node; n < s->node + s->nodes; n++) {
         for (size_t i = 0; i < n->ports; i++) {
             n->port[i].peers = peers[n->ports][i];
-            n->port[i].is_favoured =
-                s->is_sparing && !s->has_script && n->port[i].number == procfile_port(&s->procfile, n->line);
+            n->port[i].is_favoured = !s->has_script && n->port[i].number == procfile_port(&s->procfile, n->line);
         }
         qsort(n->port, n->ports, sizeof *n->port, by_peers);
     }

@@ -2,9 +2,11 @@
  * process, so that a node that hangs does not delay the requests to others. */
 #include "workload/service/service.h"
 
+#include <assert.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/socket.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -14,13 +16,16 @@
 #define HANG (5 * SECOND) /* after a request has timed out. A restart may cost more than the rest of the run. */
 #define TURN (10 * MILLISECOND)
 #define PIECE 4096
+#define FIRST_RENEWAL (2 * SECOND)
+#define RENEWAL_MOST (8 * SECOND) /* A node may recover late, and its program must still get a start after that. */
 
+/* A program can open /dev/stdin and /dev/stdout if they are pipes, but not if they are a socket. */
 static void program_start(struct program *p, const char *command)
 {
     int end[2];
-    if (p->has_pipes ? pipes_create(p, end) : socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, end))
+    if (pipe2(end, O_CLOEXEC) || pipe2(p->requests, O_CLOEXEC))
         workload_unchecked("cannot connect to the program of --client");
-    p->pid = shell_start(command, NULL, NULL, p->has_pipes ? p->requests[0] : end[1], end[1]);
+    p->pid = shell_start(command, NULL, NULL, p->requests[0], end[1]);
     close(end[1]);
     p->fd = end[0];
     p->command = xstrdup(command);
@@ -30,10 +35,25 @@ void program_stop(struct program *p)
 {
     kill(-p->pid, SIGKILL);
     waitpid(p->pid, NULL, 0);
-    p->has_pipes ? pipes_close(p) : close(p->fd);
+    close(p->requests[0]);
+    close(p->requests[1]);
+    close(p->fd);
     free(p->command);
     free(p->output.data);
-    *p = (struct program){.has_pipes = p->has_pipes, .is_taken = p->is_taken};
+    *p = (struct program){.is_taken = p->is_taken};
+}
+
+static bool program_send(const struct program *p, const char *text, uint64_t deadline)
+{
+    struct pollfd wanted = {.fd = p->requests[1], .events = POLLOUT};
+    return workload_poll(&wanted, 1, deadline) && write(wanted.fd, text, strlen(text)) == (ssize_t)strlen(text);
+}
+
+static long program_receive(const struct program *p, char *piece, size_t size, uint64_t deadline)
+{
+    if (!workload_poll(&(struct pollfd){.fd = p->fd, .events = POLLIN}, 1, deadline))
+        return 0;
+    return read(p->fd, piece, size) ?: -1;
 }
 
 static const uint8_t *line_end(const struct program *p)
@@ -46,7 +66,7 @@ static long line_await(struct program *p, uint64_t deadline)
 {
     char piece[PIECE];
     while (!line_end(p)) {
-        const long size = p->output.length < ANSWER_MOST ? PROGRAM_RECEIVE(p, piece, deadline) : -1;
+        const long size = p->output.length < ANSWER_MOST ? program_receive(p, piece, sizeof piece, deadline) : -1;
         if (size <= 0)
             return size;
         buffer_add(&p->output, piece, (size_t)size);
@@ -97,7 +117,7 @@ static struct answer answer_failed(enum answer_kind kind, const char *why)
 static struct answer line_ask(struct program *p, const char *line, uint64_t deadline)
 {
     char *bytes = xasprintf("%s\n", line);
-    const bool is_sent = PROGRAM_SEND(p, bytes, deadline);
+    const bool is_sent = program_send(p, bytes, deadline);
     free(bytes);
     const long size = is_sent ? line_await(p, deadline) : -1;
     if (size > 0)
@@ -125,6 +145,18 @@ static struct answer turn_take(struct node *n, const char *command, const char *
     return line_ask(p, line, workload_now() + FIRST_PATIENCE + n->service->patience);
 }
 
+/* Only while no write has succeeded. */
+static struct answer flush_hint_add(const struct node *n, struct answer a)
+{
+    const bool has_timed_out = a.kind == ANSWER_NONE && n->program.owed_since;
+    if (!has_timed_out || n->service->opening)
+        return a;
+    char *text = xasprintf("%s; it must flush each line", a.text);
+    free(a.text);
+    a.text = text;
+    return a;
+}
+
 struct answer program_ask(struct node *n, const char *command, const char *line)
 {
     struct program *p = &n->program;
@@ -136,5 +168,21 @@ struct answer program_ask(struct node *n, const char *command, const char *line)
     p->is_taken = true;
     const struct answer a = turn_take(n, command, line, deadline);
     p->is_taken = false;
-    return p->has_pipes ? flush_hint_add(n, a) : a;
+    return flush_hint_add(n, a);
+}
+
+/* A program may never connect again after an error, and the service must not be blamed for that. A start may be
+ * expensive, so each pause is twice as long as the one before. */
+void programs_renew(struct service *s)
+{
+    for (struct node *n = s->node; s->client && n < s->node + s->nodes; n++) {
+        assert(!n->program.is_taken); /* The writers have ended. */
+        if (workload_now() < n->renewal.at)
+            continue;
+        if (n->renewal.at && n->program.command && !node_latest_shown(n, n->renewal.moment))
+            program_stop(&n->program);
+        n->renewal.pause = n->renewal.pause ? MIN(2 * n->renewal.pause, RENEWAL_MOST) : FIRST_RENEWAL;
+        n->renewal.at = workload_now() + n->renewal.pause;
+        n->renewal.moment = s->moment;
+    }
 }

@@ -43,14 +43,4 @@ char *answer_text(const void *bytes, size_t size); /* Null bytes become blanks. 
 bool answer_shows(const struct answer *a, const char *value);
 bool answer_may_acknowledge(const struct answer *a); /* by its status */
 
-/* Before version 2 (see likeness.h), an answer is an acknowledgement only if it is like those of writes that
- * could be read back. A word with a digit may differ if it differs among them, as an index does. */
-struct acknowledgements {
-    struct answer *sample;
-    size_t count;
-};
-
-void acknowledgements_learn(struct acknowledgements *known, const struct answer *a);
-bool acknowledgements_match(const struct acknowledgements *known, const struct answer *a);
-
 #endif

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "simulate/plan.h"
 #include "trace/spool.h"
 #include "util/args.h"
 #include "util/text.h"
@@ -18,7 +17,7 @@
 #define PARALLEL_EVERY 8 /* runs */
 
 static struct service service;
-static int64_t seconds;
+static int64_t seconds, ignored;
 static struct args_list addresses;
 
 static const struct args_option options[] = {
@@ -29,7 +28,7 @@ static const struct args_option options[] = {
     {ARGS_FLAG, 0, "linearizable", NULL, "check reads during the faults too", &service.is_linearizable},
     {ARGS_FLAG, 0, "script", NULL, "take the last word as the command of a start script", &service.has_script},
     {ARGS_SECONDS, 0, "for", "SECONDS", "expect faults for this time", &seconds},
-    {ARGS_INT, 0, "version", "N", "behave as with this version of the simulator", &service.version},
+    {ARGS_INT, 0, "version", "N", "ignored; the stored commands of earlier releases have it", &ignored},
     {0},
 };
 
@@ -81,11 +80,6 @@ static void reader_step(void *context, struct chance *c)
         stale_reads_check(n->service, known);
 }
 
-static bool has_operator(const struct service *s)
-{
-    return s->is_simulated && s->is_sparing;
-}
-
 static void clients_run(struct service *s, struct chance *c)
 {
     for (size_t i = 0; i + 1 < sizeof s->tag; i++)
@@ -97,16 +91,16 @@ static void clients_run(struct service *s, struct chance *c)
 
     workload_ready();
     s->faults_began = s->moment;
-    const uint64_t end = has_operator(s) ? UINT64_MAX : workload_now() + (uint64_t)seconds * SECOND + AFTER_FAULTS;
+    const uint64_t end = s->is_simulated ? UINT64_MAX : workload_now() + (uint64_t)seconds * SECOND + AFTER_FAULTS;
     const uint64_t pause = s->put_kind == REQUEST_COMMAND ? COMMAND_PAUSES * PAUSE : PAUSE;
     for (struct node *n = s->node; n < s->node + s->nodes; n++) {
-        const bool may_listen = n->target.number || (s->is_sparing && !n->is_named);
+        const bool may_listen = n->target.number || !n->is_named;
         if (may_listen)
             workload_loop(c, end, pause, writer_step, n);
         if (may_listen && s->is_linearizable)
             workload_loop(c, end, pause / 2, reader_step, n);
     }
-    if (has_operator(s)) {
+    if (s->is_simulated) {
         service_operate(s, (uint64_t)seconds * SECOND);
         workload_loops_end();
     }
@@ -128,13 +122,9 @@ static void idle(struct service *s)
     if (!nodes_tend(s))
         workload_unchecked("all lines have ended; each must keep its server in the foreground");
     workload_ready();
-    if (has_operator(s)) {
-        service_operate(s, (uint64_t)seconds * SECOND);
-        workload_sleep(ELECTION);
-        membership_check(s);
-    } else {
-        workload_sleep((uint64_t)seconds * SECOND + AFTER_FAULTS + ELECTION);
-    }
+    service_operate(s, (uint64_t)seconds * SECOND);
+    workload_sleep(ELECTION);
+    membership_check(s);
 }
 
 /* Each goroutine that wakes another wakes a thread too, unless Go has only one processor. But a goroutine that polls
@@ -174,10 +164,8 @@ void service_workload(int argc, char **argv, struct chance *c)
         for (const int *number = (const int[]){SIGINT, SIGTERM, SIGHUP, SIGPIPE, 0}; *number; number++)
             signal(*number, signal_end);
     }
-    s->is_sparing = s->version >= SIMULATOR_INDEPENDENT;
-    if (s->is_sparing)
-        s->operations = procfile_operations_take(&s->procfile.lines);
-    if (s->is_simulated && s->is_sparing)
+    s->operations = procfile_operations_take(&s->procfile.lines);
+    if (s->is_simulated)
         processors_choose(c);
     if (s->has_script)
         script_run(s, *argv);

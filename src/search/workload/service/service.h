@@ -42,9 +42,8 @@ struct layout {
 struct program {
     char *command; /* as it was started; NULL: it does not run */
     pid_t pid;
-    int fd;          /* for its answers; before version 3, a socket for its requests too */
+    int fd;          /* for its answers */
     int requests[2]; /* a pipe. The workload keeps both ends, so that it gets no SIGPIPE. */
-    bool has_pipes;
     bool is_taken;       /* by a thread */
     uint64_t owed_since; /* 0: it has answered each request */
     struct buffer output;
@@ -125,17 +124,12 @@ struct service {
     const char *put, *get, *client;
     enum request_kind put_kind, get_kind;
     bool is_linearizable, is_simulated;
-    /* Version 2 spares processors, requests and restarts, and learns more. An older command must make the calls that it
-     * made. */
-    bool is_sparing;
-    int64_t version; /* of the simulator */
     bool has_script; /* It has started the nodes, and `procfile` lists them. */
     struct procfile procfile;
     struct node node[PROCFILE_NODES];
     size_t nodes;
     char tag[5]; /* tells the values of this run from those in old data */
     uint64_t patience;
-    struct acknowledgements acknowledgements; /* before version 2 */
     struct likeness likeness;
     struct write *opening; /* the first that could be read back */
     struct layout layout;  /* of the node that took it */
@@ -151,9 +145,6 @@ struct service {
     uint64_t period, faults_until; /* how long faults last without an action, and when they end */
     struct node *writer;           /* of the last write that the operator could read */
 };
-
-/* Version 3 tells a refused read from a missing value, and gives the program of --client pipes and restarts. */
-#define IS_PATIENT(service) ((service)->version >= SIMULATOR_ENDINGS)
 
 /* ---- nodes.c ---- */
 
@@ -202,21 +193,6 @@ bool write_is_readable(struct write *w); /* at any node */
 
 struct answer program_ask(struct node *n, const char *command, const char *line);
 void program_stop(struct program *p);
-
-/* ---- program_pipes.c. The first four return as their counterparts for a socket do. ---- */
-
-int pipes_create(struct program *p, int answers[2]);
-int pipes_close(const struct program *p);
-bool pipes_send(const struct program *p, const char *text, uint64_t deadline);
-long pipes_receive(const struct program *p, char *piece, size_t size, uint64_t deadline);
-/* Functions would add lines that an old plan can delay (docs/dev/contributing.md). */
-#define PROGRAM_SEND(p, text, deadline)                                                                                \
-    ((p)->has_pipes ? pipes_send(p, text, deadline) : tcp_send((p)->fd, text, strlen(text), deadline, NULL))
-#define PROGRAM_RECEIVE(p, array, deadline)                                                                            \
-    ((p)->has_pipes ? pipes_receive(p, array, sizeof(array), deadline)                                                 \
-                    : tcp_receive((p)->fd, array, sizeof(array), deadline, NULL))
-
-struct answer flush_hint_add(const struct node *n, struct answer a); /* if no write has succeeded yet */
 void programs_renew(struct service *s); /* after the faults: restarts those that show no new write */
 
 /* ---- absence.c ---- */
@@ -264,9 +240,6 @@ const char *exchange_words(const struct exchange *x, char out[WORDS_SIZE]);
 void service_learn(struct service *s);
 void stale_reads_check(struct service *s, const struct write *of_key);
 void service_check(struct service *s);
-struct ending;
-struct difference;
-void differences_report(struct ending *e, const struct difference *first, uint64_t began);
 /* `behind` does not show the latest writes, which others show; it may be NULL. */
 void outage_report(struct service *s, struct node *behind, uint64_t began, int seconds) __attribute__((noreturn));
 const struct node *node_unread(const struct service *s); /* NULL: there is none */

@@ -1,4 +1,4 @@
-/* The port at which each node gets its requests. From version 2 on, a failure makes the client look again, because a
+/* The port at which each node gets its requests. A failure makes the client look again, because a
  * node may open a port late, or have others after a restart. A client's request may crash the reader of Raft's
  * messages, so a port that peers use is not tried while the node may still open another. */
 #include "workload/service/service.h"
@@ -273,7 +273,7 @@ void target_renew(struct node *n)
     if (n->is_named)
         named_host_find(n);
     const bool is_needed = n->search.is_needed || !n->target.number;
-    const bool may_search = n->service->is_sparing && n->service->opening && !n->is_named;
+    const bool may_search = n->service->opening && !n->is_named;
     if (!may_search || n->search.is_running || !is_needed)
         return;
     ports_read(n);

@@ -34,12 +34,6 @@ static uint8_t *tsc_next(uint8_t *p, const uint8_t *end)
     return p;
 }
 
-/* The same two bytes also occur inside other instructions. */
-static bool decoder_confirms(const uint8_t *code, const uint8_t *p)
-{
-    return tsc_is_decoded && instruction_starts_in_padded(code, p);
-}
-
 /* A segment with the file's header has constants too. */
 static bool is_all_code(const uint8_t *code)
 {
@@ -57,7 +51,7 @@ static bool site_list(const uint8_t *code, uint8_t *p)
 {
     if (tsc_instruction(p) == 3 || p[2] == 0xc3 || tsc_is_certain(p))
         return false;
-    if (!decoder_confirms(code, p))
+    if (!instruction_starts_in_padded(code, p))
         return true;
     if (!is_all_code(code) || listed_site_count == sizeof library_sites / sizeof *library_sites)
         return false;
@@ -121,7 +115,7 @@ static bool code_replace_tsc(uint8_t *code, const uint8_t *end)
 {
     bool found = false;
     for (uint8_t *p = tsc_next(code + 6, end); p; p = tsc_next(p + 1, end))
-        found |= (tsc_is_certain(p) || (is_all_code(code) && decoder_confirms(code, p))) && site_flip(p);
+        found |= (tsc_is_certain(p) || (is_all_code(code) && instruction_starts_in_padded(code, p))) && site_flip(p);
     return found;
 }
 
@@ -244,7 +238,7 @@ void tsc_arm(void)
 /* Mostly `shl $32, %rdx` follows at once, which settles it. */
 static bool library_reads_tsc_at(const uint8_t *code, const uint8_t *p)
 {
-    if (!memcmp(p + tsc_instruction(p), "\x48\xc1\xe2\x20", 4) || decoder_confirms(code, p))
+    if (!memcmp(p + tsc_instruction(p), "\x48\xc1\xe2\x20", 4) || instruction_starts_in_padded(code, p))
         return true;
     return (tsc_instruction(p) == 3 || tsc_is_certain(p)) && instruction_starts_at(code, p);
 }
@@ -258,8 +252,7 @@ void tsc_library_mapped(const char *path, uint8_t *code, const uint8_t *end)
     for (uint8_t *p = tsc_next(code + 3, page_end); p && p < end; p = tsc_next(p + 1, page_end)) {
         if (!library_reads_tsc_at(code, p))
             continue;
-        if (library_site_count == (tsc_is_decoded ? sizeof library_sites / sizeof *library_sites : 512) ||
-            !site_flip(p))
+        if (library_site_count == sizeof library_sites / sizeof *library_sites || !site_flip(p))
             return;
         library_sites[library_site_count++] = p;
         replaced = true;
