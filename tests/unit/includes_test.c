@@ -84,6 +84,7 @@ static const struct arrow {
     {"cause", "code steps verdict why source raft probe failure protocol replay program store trace"},
     {"stall", "cause verdict raft incident protocol simulate store trace"},
     {"fingerprint", "stall cause verdict raft incident failure simulate store trace"},
+    {"fingerprint/aliases", "fingerprint stall cause verdict incident"},
     {"hang", "fingerprint stall cause verdict raft source waits incident replay program store trace"},
     {"account", "crash hang cause verdict diff raft source waits incident failure protocol replay program store trace"},
     {"promise", "account fingerprint stall cause verdict history raft copies incident failure log protocol flow "

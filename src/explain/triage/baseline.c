@@ -8,7 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "fingerprint/fingerprint.h"
+#include "fingerprint/aliases.h"
 #include "triage/history.h"
 #include "triage/known.h"
 #include "util/alloc.h"

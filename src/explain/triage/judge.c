@@ -12,6 +12,7 @@
 #include "conclude/failed_tests.h"
 #include "conclude/states.h"
 #include "describe/beside.h"
+#include "fingerprint/aliases.h"
 #include "hang/hang.h"
 #include "promise/promise.h"
 #include "proof/proof.h"
@@ -19,7 +20,6 @@
 #include "store/commit.h"
 #include "store/passed.h"
 #include "store/store.h"
-#include "triage/before.h"
 #include "triage/known.h"
 #include "triage/triage.h"
 #include "util/io_error.h"
@@ -143,7 +143,7 @@ static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
     fingerprint_take_over(out, f);
     snprintf(out->aliases, sizeof out->aliases, "%s", j->conclusion->aliases);
     text_copy(j->conclusion->weak_aliases, out->weak_aliases, sizeof out->weak_aliases);
-    if (!is_difference && !out->is_promise && !j->conclusion->verdict.exhaustion && triage_before(is_probed ? &unprobed : j->conclusion, run, &before))
+    if (!is_difference && !out->is_promise && !j->conclusion->verdict.exhaustion && fingerprint_before(is_probed ? &unprobed : j->conclusion, run, &before))
         snprintf(out->before, sizeof out->before, "%d:%s", before.algorithm, before.value);
     if (is_probed)
         conclusion_fini(&unprobed);

@@ -23,6 +23,7 @@
 #include "conclude/probing.h"
 #include "conclude/states.h"
 #include "conclude/subject.h"
+#include "fingerprint/aliases.h"
 #include "hang/hang.h"
 #include "incident/incident.h"
 #include "promise/exhaustion.h"

@@ -11,6 +11,7 @@
 #include "conclude/crash.h"
 #include "conclude/quotation.h"
 #include "conclude/subject.h"
+#include "fingerprint/aliases.h"
 #include "hang/leak.h"
 #include "promise/promise.h"
 #include "results/results.h"

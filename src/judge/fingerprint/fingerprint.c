@@ -23,9 +23,10 @@
 
 #include "cause/cause.h"
 #include "failure/node_list.h"
+#include "fingerprint/aliases.h"
 #include "fingerprint/statement_name.h"
 #include "fingerprint/waited.h"
-#include "incident/incident.h"
+#include "raft/stall.h"
 #include "simulate/simulate.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
@@ -118,25 +119,33 @@ static const char *sides_of(const struct raft_finding *f)
     return same_node ? "one node, two terms" : "two nodes, two terms";
 }
 
+void fingerprint_program_behind(const struct verdict *v, const struct raft_break *b, char *out, size_t size)
+{
+    const struct raft_witness *w = b ? &b->at : verdict_first(v->finding);
+    const struct store_process *p = w ? store_process_find(v->process, v->processes, w->process) : NULL;
+    char program[40];
+    fingerprint_program(p && p->exe ? p->exe : "", program, sizeof program);
+    snprintf(out, size, "%s%s", *program ? "; " : "", program);
+}
+
 bool fingerprint_raft_by(const struct verdict *v, const struct raft_break *b, struct verdict_fingerprint *out)
 {
     char text[sizeof out->text], program[48];
-    if (!fingerprint_before_raft(v, b, out))
+    if (!v->finding && !b)
         return false;
-    if (b) { /* the same as ever */
-        out->algorithm = FINGERPRINT_ALGORITHM;
-        return true;
-    }
-    fingerprint_program_behind(v, NULL, program, sizeof program);
-    snprintf(text, sizeof text, "%s; cause unknown; %s%s", raft_property_names[v->finding->property].id,
-             sides_of(v->finding), program);
-    fingerprint_make(text, "T00", out);
+    fingerprint_program_behind(v, b, program, sizeof program);
+    if (b)
+        snprintf(text, sizeof text, "%s; %s%s", raft_classes[b->class].id, b->shape, program);
+    else
+        snprintf(text, sizeof text, "%s; cause unknown; %s%s", raft_property_names[v->finding->property].id,
+                 sides_of(v->finding), program);
+    fingerprint_make(text, b ? raft_classes[b->class].id : "T00", out);
     return true;
 }
 
 /* A leader that stays in office in a term that it adopted shows that by a message or by an append. The schedule decides
  * which comes first. */
-static bool shows_stayed_leader(const struct raft_break *b)
+bool fingerprint_is_stayed_leader(const struct raft_break *b)
 {
     return b && b->class == RAFT_T06 && !strcmp(b->shape, "appended");
 }
@@ -144,7 +153,7 @@ static bool shows_stayed_leader(const struct raft_break *b)
 bool fingerprint_raft(const struct verdict *v, struct verdict_fingerprint *out)
 {
     const struct raft_break *b = v->cause.rule_break;
-    if (!shows_stayed_leader(b))
+    if (!fingerprint_is_stayed_leader(b))
         return fingerprint_raft_by(v, b, out);
 
     const struct raft_break stayed = {.class = RAFT_T06, .shape = "stayed", .at = b->at};
@@ -199,22 +208,6 @@ static void where_of(const struct failure_place *item, bool is_common, char *out
     else if (!*out)
         snprintf(out, size, "%.70s", text_base_name(item->file));
 }
-
-typedef const struct raft_break *(*rule_fn)(const struct raft_model *m, bool harmful);
-
-/* A crash or a failed check that gets a name. */
-struct subject {
-    const struct conclusion *c;
-    const struct conclusion_run *run;
-    const struct failure_item *item; /* NULL: there is no message */
-    const char *command;             /* if the run has no store */
-    rule_fn rule;                    /* NULL: the broken rules are no part of the name */
-    bool has_timed_out;              /* somebody ended the command */
-    bool is_first_version;           /* of this algorithm, which used the whole command line and the cut message */
-    bool is_earlier_version;         /* the first or second, which used line numbers, and no test for Go's timeout */
-    bool lacks_place;                /* Only the symptom is named. */
-    bool has_former_mark;            /* Comments and logs counted for the mark of a check. */
-};
 
 static struct failure_place place_of(const struct subject *n)
 {
@@ -339,6 +332,46 @@ static void name_origin(const struct subject *n, struct parts *p)
         *option = '\0';
 }
 
+/* Whether at most half of the nodes that ever spoke were running. */
+static bool lacks_majority(const struct raft_model *m, uint64_t time)
+{
+    size_t members = 0;
+    size_t running = 0;
+    for (size_t n = 0; n < m->nodes; n++) {
+        members += m->node[n].speaks;
+        running += m->node[n].speaks && stall_node_process(m, (int)n, time);
+    }
+    return members > 1 && running * 2 <= members;
+}
+
+const char *fingerprint_hang_phrase(const struct conclusion *c)
+{
+    const struct progress_cluster *last = NULL;
+    for (size_t i = 0; i < c->progress.clusters; i++) {
+        if (!last || c->progress.cluster[i].last > last->last)
+            last = &c->progress.cluster[i];
+    }
+    if (!last || !last->first || !conclusion_is_red(c) || !conclusion_is_complete(c))
+        return NULL;
+
+    const bool timed_out = c->exit_status == CONCLUSION_TIMED_OUT;
+    const uint64_t end =
+        timed_out ? c->end : stall_cluster_end(&c->progress, c->model, (size_t)(last - c->progress.cluster), c->end);
+    const uint64_t from = last->commit_time ? last->commit_time : last->first;
+    if (end < from + (timed_out ? STALL_SHORTEST : STALL_LASTING))
+        return NULL;
+
+    const uint64_t middle = from + (end - from) / 2;
+    const struct progress_reign *reign = last->reigns ? &last->reign[last->reigns - 1] : NULL;
+    if (lacks_majority(c->model, middle))
+        return "no majority of the nodes was running";
+    if ((reign ? reign->elections.count : last->elections.count) >= STALL_ELECTIONS)
+        return "election after election, and no leader";
+    if (!reign || (reign->spoke < middle && reign->begin.time < middle))
+        return "no leader, and no election";
+    return reign->wanted > last->commit ? "a leader, and nothing committed" : NULL;
+}
+
 /* What kept the cluster from getting on strikes in any test. Where that is not known, two tests that hang are two bugs, and a
  * command without tests is told by what it waited for. */
 static void name_timeout(const struct subject *n, struct parts *p, struct verdict_fingerprint *out)
@@ -351,7 +384,7 @@ static void name_timeout(const struct subject *n, struct parts *p, struct verdic
     const bool is_of_test = *test && !n->is_earlier_version && failure_is_go_timeout(n->item);
     if (n->rule && !is_of_test)
         rule_append(n->rule(c->model, false), p->how, sizeof p->how);
-    const char *hang = n->rule && !is_of_test && !says_what_for ? fingerprint_before_hang(c) : NULL;
+    const char *hang = n->rule && !is_of_test && !says_what_for ? fingerprint_hang_phrase(c) : NULL;
     if (!*p->how && hang)
         snprintf(p->how, sizeof p->how, "%s", hang);
 
@@ -388,31 +421,6 @@ static void name_check(const struct subject *n, struct verdict_fingerprint *out)
     parts_write(&p, "check", "CHECK", out);
 }
 
-typedef void (*name_fn)(const struct subject *n, struct verdict_fingerprint *out);
-
-/* Gives the name, and as aliases the names of earlier versions, with and without the rules that were added later. */
-static void name_with_aliases(name_fn name, struct subject n, struct verdict_fingerprint *out, char *aliases)
-{
-    name(&n, out);
-    const struct raft_model *m = n.c->model;
-    const bool has_later_rule = n.rule && (fingerprint_old_rule(m, true) != n.rule(m, true) ||
-                                           fingerprint_old_rule(m, false) != n.rule(m, false));
-    struct verdict_fingerprint alias;
-    n.has_former_mark = true;
-    name(&n, &alias);
-    fingerprint_aliases_join(out, aliases, &alias, "");
-    n.is_earlier_version = true;
-    name(&n, &alias);
-    fingerprint_aliases_join(out, aliases, &alias, "");
-    n.is_first_version = true;
-    for (int i = 0; i <= has_later_rule; i++) {
-        name(&n, &alias);
-        if (strcmp(alias.value, out->value) != 0)
-            alias_append(aliases, &alias);
-        n.rule = fingerprint_old_rule;
-    }
-}
-
 /* `out` has the name by function. */
 static void name_after_statement(name_fn name, struct subject n, struct verdict_fingerprint *out, char *aliases,
                                  char *weak)
@@ -426,37 +434,24 @@ static void name_after_statement(name_fn name, struct subject n, struct verdict_
     statement_name(&naming, out, aliases, weak);
 }
 
-/* The name of a logged line stands for any error that follows it. */
-static void name_mistaken(name_fn name, struct subject n, const struct verdict_fingerprint *own, char *aliases,
-                          char *weak)
+static void name_subject(name_fn name, struct subject n, struct verdict_fingerprint *out, char *aliases, char *weak)
 {
-    const struct failure *f = &n.c->failure;
-    const struct failure_item *item = n.item;
-    for (size_t i = 0; item && i < f->mistakens; i++) {
-        struct verdict_fingerprint old;
-        char older[FINGERPRINT_ALIASES] = "";
-        n.item = &f->mistaken[i];
-        if (failure_first_of_test(f, n.item) != item)
-            continue;
-        name_with_aliases(name, n, &old, older);
-        fingerprint_aliases_join(own, aliases, &old, older);
-        fingerprint_aliases_join(own, weak, &old, older);
-    }
+    name(&n, out);
+    fingerprint_alias_versions(name, n, out, aliases);
+    fingerprint_alias_mistaken(name, n, out, aliases, weak);
+    name_after_statement(name, n, out, aliases, weak);
 }
 
 static void name_failure(name_fn name, struct conclusion *c, const struct conclusion_run *run, rule_fn rule)
 {
     struct subject n = {c, run, c->item, .rule = rule, .has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT};
-    name_with_aliases(name, n, &c->verdict.fingerprint, c->aliases);
-    name_mistaken(name, n, &c->verdict.fingerprint, c->aliases, c->weak_aliases);
-    name_after_statement(name, n, &c->verdict.fingerprint, c->aliases, c->weak_aliases);
-    if (!c->failure.kill_notice)
-        return;
+    name_subject(name, n, &c->verdict.fingerprint, c->aliases, c->weak_aliases);
+    fingerprint_alias_kill_notice(name, n, c);
+}
 
-    struct verdict_fingerprint by_notice;
-    n.item = c->failure.kill_notice;
-    name_with_aliases(name, n, &by_notice, c->aliases);
-    fingerprint_alias_add(c, &by_notice);
+void fingerprint_check_by(struct conclusion *c, const struct conclusion_run *run, rule_fn rule)
+{
+    name_failure(name_check, c, run, rule);
 }
 
 void fingerprint_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
@@ -467,13 +462,9 @@ void fingerprint_test(const struct conclusion *c, const struct conclusion_run *r
     struct subject n = {.c = c, .run = run, .item = item->kind || *item->test ? item : NULL, .rule = cause_rule};
     n.has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT && !*item->message;
     struct verdict_fingerprint with_rule;
-    name_with_aliases(name_check, n, &with_rule, aliases);
-    name_mistaken(name_check, n, &with_rule, aliases, weak);
-    name_after_statement(name_check, n, &with_rule, aliases, weak);
+    name_subject(name_check, n, &with_rule, aliases, weak);
     n.rule = NULL;
-    name_with_aliases(name_check, n, out, aliases);
-    name_mistaken(name_check, n, out, aliases, weak);
-    name_after_statement(name_check, n, out, aliases, weak);
+    name_subject(name_check, n, out, aliases, weak);
     if (strcmp(with_rule.value, out->value) != 0)
         alias_append(aliases, &with_rule);
 }
@@ -489,7 +480,8 @@ void fingerprint_of_output(const struct fingerprint_output *o, struct verdict_fi
     c->exit_status = o->status;
     c->item = o->item;
     const struct subject n = {c, &run, o->item, o->command, .has_timed_out = o->has_hung};
-    name_with_aliases(name_check, n, &c->verdict.fingerprint, c->aliases);
+    name_check(&n, &c->verdict.fingerprint);
+    fingerprint_alias_versions(name_check, n, &c->verdict.fingerprint, c->aliases);
     name_after_statement(name_check, n, &c->verdict.fingerprint, c->aliases, c->weak_aliases);
     c->failure.endings.status = &(int){SIGABRT}; /* of the writer, if the message is glibc's */
     fingerprint_libc_assertion(c, &run);
@@ -499,7 +491,7 @@ void fingerprint_of_output(const struct fingerprint_output *o, struct verdict_fi
     free(c);
 }
 
-static void name_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s, rule_fn rule)
+void fingerprint_stall_by(struct conclusion *c, const struct conclusion_run *run, const struct stall *s, rule_fn rule)
 {
     struct parts p = {0};
     const struct progress_cluster *cluster = &c->progress.cluster[s->period.cluster];
@@ -523,44 +515,12 @@ static bool all_processes_wait(struct store *s)
     return !strcmp(end, simulate_end_names[SIMULATE_WAITS]);
 }
 
-/* Earlier releases took a node in a restart loop for a running one, and so gave the stall another class. */
-static void running_loop_alias_add(struct conclusion *c, const struct conclusion_run *run)
-{
-    const struct incidents *all = conclusion_incidents(c, run);
-    struct incidents seen = *all;
-    seen.item = xcalloc(all->count + 1, sizeof *seen.item);
-    seen.count = 0;
-    for (size_t i = 0; i < all->count; i++) {
-        if (!all->item[i].is_supervised)
-            seen.item[seen.count++] = all->item[i];
-    }
-
-    struct conclusion former = *c;
-    former.incidents = &seen;
-    struct stalls *stalls = seen.count < all->count ? stalls_find(&former, run, false) : NULL;
-    if (stalls_failure(stalls)) {
-        name_stall(&former, run, stalls_failure(stalls), cause_rule);
-        fingerprint_alias_add(c, &former.verdict.fingerprint);
-    }
-    stalls_free(stalls);
-    free(seen.item);
-}
-
 void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run)
 {
     char phrase[PHRASE_MAX];
-    if (conclusion_is_red(c))
-        name_failure(name_check, c, run, fingerprint_old_rule);
-    else
-        fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
-    fingerprint_alias_add(c, &c->verdict.fingerprint);
+    fingerprint_alias_stall(c, run);
     if (!*c->world_end) {
-        running_loop_alias_add(c, run);
-        if (fingerprint_ungraded_rule(c->model, false) != cause_rule(c->model, false)) {
-            name_stall(c, run, stalls_failure(c->verdict.stalls), fingerprint_ungraded_rule);
-            fingerprint_alias_add(c, &c->verdict.fingerprint);
-        }
-        name_stall(c, run, stalls_failure(c->verdict.stalls), cause_rule);
+        fingerprint_stall_by(c, run, stalls_failure(c->verdict.stalls), cause_rule);
         return;
     }
     char message[sizeof c->world_end];
@@ -574,18 +534,7 @@ void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run)
 
 void fingerprint_violation(struct conclusion *c, const struct conclusion_run *run)
 {
-    struct verdict_fingerprint alias;
-    if (fingerprint_raft_alias(&c->verdict, &alias))
-        fingerprint_alias_add(c, &alias);
-    if (shows_stayed_leader(c->verdict.cause.rule_break) &&
-        fingerprint_raft_by(&c->verdict, c->verdict.cause.rule_break, &alias))
-        fingerprint_alias_add(c, &alias);
-    if (fingerprint_passed_over_alias(&c->verdict, &alias))
-        fingerprint_alias_add(c, &alias);
-    if (conclusion_is_red(c) && fingerprint_has_only_later_findings(c->model)) {
-        name_failure(name_check, c, run, fingerprint_old_rule);
-        fingerprint_alias_add(c, &c->verdict.fingerprint);
-    }
+    fingerprint_alias_violation(c, run);
     fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
 }
 
@@ -669,45 +618,14 @@ void fingerprint_libc_assertion(struct conclusion *c, const struct conclusion_ru
 
 void fingerprint_check(struct conclusion *c, const struct conclusion_run *run)
 {
-    name_failure(name_check, c, run, cause_rule);
-    if (fingerprint_ungraded_rule(c->model, true) == cause_rule(c->model, true))
-        return;
-
-    struct conclusion former = *c;
-    name_failure(name_check, &former, run, fingerprint_ungraded_rule);
-    fingerprint_alias_add(c, &former.verdict.fingerprint);
-}
-
-/* Earlier releases did not see what a store accepts and returns, nor a stall in which no time passes. */
-static void name_without_later_checks(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name)
-{
-    struct raft_model model = *c->model;
-    model.rule_break = NULL;
-    model.breaks = 0;
-    for (size_t i = 0; i < c->model->breaks; i++) {
-        if (!text_starts(c->model->rule_break[i].shape, "store-"))
-            *ARRAY_ADD(model.rule_break, model.breaks) = c->model->rule_break[i];
-    }
-
-    const struct stall *stall = name == fingerprint_stall ? stalls_failure(c->verdict.stalls) : NULL;
-    const bool is_timeless = stall && stall->period.is_timeless;
-    if (is_timeless || model.breaks < c->model->breaks) {
-        struct conclusion former = *c;
-        former.verdict.model = former.model = &model;
-        cause_find(&former.verdict.cause, &model, former.verdict.finding, NULL);
-        if (is_timeless)
-            fingerprint_check(&former, run);
-        else
-            name(&former, run);
-        fingerprint_aliases_join(&c->verdict.fingerprint, c->aliases, &former.verdict.fingerprint, former.aliases);
-    }
-    free(model.rule_break);
+    fingerprint_check_by(c, run, cause_rule);
+    fingerprint_alias_check(c, run);
 }
 
 void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name)
 {
     name(c, run);
-    name_without_later_checks(c, run, name);
+    fingerprint_alias_fewer_checks(c, run, name);
 }
 
 bool verdict_fingerprint(const struct verdict *v, struct verdict_fingerprint *out)

@@ -5,7 +5,6 @@
 #include "verdict/conclusion.h"
 
 #define FINGERPRINT_ALGORITHM 4 /* raised when the same bug would get another value */
-#define FINGERPRINT_BEFORE 3    /* the one that lists of known failures may still hold */
 
 /* Fills in c->verdict.fingerprint for one kind of failure. */
 typedef void fingerprint_namer(struct conclusion *c, const struct conclusion_run *run);
@@ -59,32 +58,13 @@ void fingerprint_make(const char *text, const char *suffix, struct verdict_finge
 /* The same for a text that may be too long for `out`. All of it counts. */
 void fingerprint_make_long(const char *text, const char *suffix, struct verdict_fingerprint *out);
 
-/* fingerprint_alias.c: the values that a run had before later rules were added. */
-struct raft_break;
 /* As fingerprint_raft, with `b` as the cause; NULL: the cause is unknown. */
 bool fingerprint_raft_by(const struct verdict *v, const struct raft_break *b, struct verdict_fingerprint *out);
-/* As cause_rule, without the later rules. */
-const struct raft_break *fingerprint_old_rule(const struct raft_model *m, bool harmful);
-/* The first broken rule of any grade. Earlier releases were certain of some rules that are only possible. */
-const struct raft_break *fingerprint_ungraded_rule(const struct raft_model *m, bool harmful);
-/* The verdict's value without the later rules. False if that is the same value, or named a wrong cause. */
-bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint *out);
-bool fingerprint_passed_over_alias(const struct verdict *v, struct verdict_fingerprint *out); /* likewise */
-/* Whether there are findings, and all are of kinds that were added later. The run was then named by its failed check.
- */
-bool fingerprint_has_only_later_findings(const struct raft_model *m);
-
-/* fingerprint_before.c: algorithm 3. `b`: the rule that the failure is named by, or NULL. */
-bool fingerprint_before_raft(const struct verdict *v, const struct raft_break *b, struct verdict_fingerprint *out);
 /* "; raftkv": the program of the node that did it, to stand behind what it did. "" if it is not known. */
 void fingerprint_program_behind(const struct verdict *v, const struct raft_break *b, char *out, size_t size);
 /* One of four frozen phrases for a failed run in which nothing was committed at the end; else NULL. They are parts of
- * fingerprints of both algorithms, and are never shown. */
-const char *fingerprint_before_hang(const struct conclusion *c);
-void fingerprint_before_make(const char *text, const char *suffix, struct verdict_fingerprint *out);
-/* What is left of a sentence when what belongs to one run is taken out: names of nodes, numbers, ids, paths, quoted
- * text. */
-void fingerprint_before_phrase(const struct raft_model *m, const char *text, char *out, size_t size);
+ * fingerprints, and are never shown. */
+const char *fingerprint_hang_phrase(const struct conclusion *c);
 
 /* The recorded command line, which is configuration and the same every time but for where things are and for numbers of
  * its own. */

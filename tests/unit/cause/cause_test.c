@@ -6,7 +6,7 @@
 #include "answer/answer.h"
 #include "cause/cause.h"
 #include "cause/safety.h"
-#include "fingerprint/fingerprint.h"
+#include "fingerprint/aliases.h"
 #include "lib/breaks.h"
 #include "raft/parts.h"
 #include "sections/raft.h"

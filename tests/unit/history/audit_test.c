@@ -4,7 +4,7 @@
 
 #include "cause/cause.h"
 #include "drd/drd.h"
-#include "fingerprint/fingerprint.h"
+#include "fingerprint/aliases.h"
 #include "lib/audited.h"
 #include "verdict/verdict.h"
 

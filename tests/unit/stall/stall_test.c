@@ -1569,7 +1569,7 @@ static void phrase_is(void (*scene)(struct stage *), const char *expected)
     struct conclusion c = {.exit_status = 1, .end = END * MS, .progress = {.until = END * MS}};
     play(&s, scene, raft_progress_observer(&c.progress));
     c.model = s.facts.model;
-    const char *phrase = fingerprint_before_hang(&c);
+    const char *phrase = fingerprint_hang_phrase(&c);
     assert_string_equal(phrase ? phrase : "", expected);
     raft_progress_fini(&c.progress);
     facts_fini(&s.facts);

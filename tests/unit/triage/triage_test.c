@@ -11,10 +11,9 @@
 #include "cause/safety.h"
 #include "doc/draw.h"
 #include "doc/escape.h"
-#include "fingerprint/fingerprint.h"
+#include "fingerprint/aliases.h"
 #include "lib/check.h"
 #include "lib/facts.h"
-#include "triage/before.h"
 #include "triage/triage.h"
 #include "util/consulted.h"
 #include "verdict/conclusion.h"
@@ -311,9 +310,9 @@ static void a_failure_is_named_by_what_is_certain(void **state)
     const struct raft_model m = {.cluster = &cluster, .clusters = 1, .rule_break = rules, .breaks = 4};
     const struct raft_model busy = {.cluster = &cluster, .clusters = 1, .rule_break = rules + 3, .breaks = 1};
     (void)state;
-    assert_ptr_equal(triage_rule(&m, true), &rules[2]);
-    assert_ptr_equal(triage_rule(&m, false), &rules[0]);
-    assert_null(triage_rule(&busy, false));
+    assert_ptr_equal(fingerprint_before_rule(&m, true), &rules[2]);
+    assert_ptr_equal(fingerprint_before_rule(&m, false), &rules[0]);
+    assert_null(fingerprint_before_rule(&busy, false));
 }
 
 static struct raft_break *mutable_break(struct facts *f)

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cause/cause.h"
-#include "fingerprint/fingerprint.h"
+#include "fingerprint/aliases.h"
 #include "verdict/verdict.h"
 
 /* The shapes that the first version of algorithm 4 did not have. */
