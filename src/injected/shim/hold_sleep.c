@@ -9,7 +9,7 @@
 
 #define LINES 16384
 #define PASSAGES 8192
-#define LOGGED_GROWTH 16    /* of both tables, when all lines are counted */
+#define LOGGED_GROWTH 16 /* of both tables, when all lines are counted */
 #define PROBES 32
 #define TESTS 8
 #define G_SAVED_STACK 56 /* offset of runtime.g.sched.sp */

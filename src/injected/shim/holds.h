@@ -43,7 +43,7 @@ bool holds_trapped(ucontext_t *frame); /* false: the breakpoint is not ours */
 
 /* hold_sleep.c: when to sleep */
 struct point;
-void sleeps_begin(void);           /* at the first call of a process */
+void sleeps_begin(void); /* at the first call of a process */
 bool sleep_is_mine(const struct schedule_sleep *s);
 void sleeps_test_begins(const ucontext_t *frame, uintptr_t function);
 bool sleeps_visit(const struct point *p, const struct hold *arrival); /* true: it sleeps, and then comes back */

@@ -24,7 +24,7 @@ void typed_fini(struct typed_command *t);
 
 /* Whether DRD made this command from a Procfile, which is then its last word. Accepts NULL. */
 bool typed_is_service(char *const *command);
-#define TYPED_SERVICE_SCRIPT "--script"           /* The last word is then the shell command of a start script. */
+#define TYPED_SERVICE_SCRIPT "--script" /* The last word is then the shell command of a start script. */
 /* The Procfile and the requests of such a command, as the user gave them; to be freed. */
 char *typed_service_text(char *const *command);
 

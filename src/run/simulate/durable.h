@@ -74,8 +74,8 @@ struct sync {
 
 void durable_write(struct machine *m, struct inode *i, uint64_t at, uint64_t size);
 void durable_resize(struct machine *m, struct inode *i, uint64_t size);
-void durable_map(struct machine *m, struct inode *i);     /* shared, from a writable descriptor */
-void durable_replace(struct inode *i); /* A rename puts it in the place of another file. */
+void durable_map(struct machine *m, struct inode *i); /* shared, from a writable descriptor */
+void durable_replace(struct inode *i);                /* A rename puts it in the place of another file. */
 /* Also makes the change. If `is_joined`, it survives only together with the next one. */
 void durable_name(struct machine *m, const struct process *p, struct inode *d, const char *name, struct inode *now,
                   bool is_joined);

@@ -73,8 +73,8 @@ struct again_job again_job_of(const struct shrink_origin *o, const struct again_
 
 /* ---- other_release.c ---- */
 
-/* If another release simulated the origin, this repeats it once. It fails unless the rerun has the origin's failure, and
- * the same calls up to `until`, which is a time of the origin's events. */
+/* If another release simulated the origin, this repeats it once. It fails unless the rerun has the origin's failure,
+ * and the same calls up to `until`, which is a time of the origin's events. */
 bool again_origin_confirm(const struct shrink_origin *o, uint64_t until, struct drd_error *e);
 
 #endif

@@ -23,7 +23,7 @@ struct stranger {
  * runs of the old build may lower that need. */
 struct survivor {
     struct raft_reach reach;
-    bool is_void; /* It has lost a source of facts, or lacks a fault or delay that it must have. */
+    bool is_void;                 /* It has lost a source of facts, or lacks a fault or delay that it must have. */
     bool is_sample, is_shortened; /* The failure's own seed is no sample. */
 };
 
@@ -245,7 +245,8 @@ static void passes_count(const struct comparison *c)
     }
 }
 
-/* The old build's count shows that the conditions work in its own release. In another release, each pass must show it. */
+/* The old build's count shows that the conditions work in its own release. In another release, each pass must show it.
+ */
 static void survivor_add(struct comparison *c, const struct rerun *run)
 {
     const struct triage_result *result = &run->outcome->result;

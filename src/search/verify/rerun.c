@@ -204,7 +204,8 @@ static const struct plan_step *unmet_hold(const struct plan *p, const char *path
 char *rerun_unmet_line(const struct plan *p, const char *path)
 {
     struct store *run = store_open(path, STORE_READ, NULL);
-    char *line = run && store_fact(run, SIMULATE_UNMET_FACT, NULL, 0) ? store_fact_text(run, SIMULATE_UNMET_FACT) : NULL;
+    char *line =
+        run && store_fact(run, SIMULATE_UNMET_FACT, NULL, 0) ? store_fact_text(run, SIMULATE_UNMET_FACT) : NULL;
     store_close(run);
     const struct plan_step *hold = line ? NULL : unmet_hold(p, path);
     return hold ? plan_line(hold) : line;

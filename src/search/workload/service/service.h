@@ -42,8 +42,8 @@ struct layout {
 struct program {
     char *command; /* as it was started; NULL: it does not run */
     pid_t pid;
-    int fd;          /* for its answers */
-    int requests[2]; /* a pipe. The workload keeps both ends, so that it gets no SIGPIPE. */
+    int fd;              /* for its answers */
+    int requests[2];     /* a pipe. The workload keeps both ends, so that it gets no SIGPIPE. */
     bool is_taken;       /* by a thread */
     uint64_t owed_since; /* 0: it has answered each request */
     struct buffer output;
