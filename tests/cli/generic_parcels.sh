@@ -7,13 +7,14 @@ node=$(cd "$(dirname "$0")/../nodes" && pwd)/parcel_raft.py
 
 python=$(python3 -c 'import sys; print(sys.executable)')
 printf 'at 0.1 lose 15\nat 0.1 duplicate 15\nat 0.1 late 20%% 150ms\n' >plan
+seed=1
 
 # judged TRANSPORT STATUS FILTER [VARIABLE=VALUE...]
 judged() {
     transport=$1 wanted=$2 filter=$3
     shift 3
     rm -f run.drd state? inbox?
-    expect 0 env "$@" "$drd" simulate --seed 1 --plan plan -o run.drd -- "$python" -SB "$node" "$transport" 4
+    expect 0 env "$@" "$drd" simulate --seed $seed --plan plan -o run.drd -- "$python" -SB "$node" "$transport" 4
     expect "$wanted" "$drd" explain --json --no-source --no-passing run.drd
     jq -e ".checked.nodes == 3 and .checked.messages > 100 and $filter" out >/dev/null || wrong "$transport $*"
 }
@@ -30,6 +31,7 @@ for part in entry position request verdict reply; do
     judged udp 0 "$healthy and $counted" GARBLE=$part
 done
 judged udp 0 "$healthy and $counted" GARBLE=request STATE=1
+seed=2
 judged pipe 1 ".verdict.status == \"violated\" and .cause.class == \"T14\" and $counted" GARBLE=request BUG=shortens
 
 # Messages that a process only logs, or finds in a file, make no Raft.

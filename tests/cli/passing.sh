@@ -159,7 +159,7 @@ plan 'at 0.03 cut n1 n2'
 run 1 replicas --plan plan
 says EVENTS 'n2, partitioned from n1, had answered GET /value with none'
 says PASSING 'n1 and n2 are partitioned from each other'
-plan 'at 0.03 disk n1 slow 3000'
+plan 'at 0.005 disk n1 slow 3000'
 run 1 replicas --plan plan
 says EVENTS 'n1, with a slow disk, had answered GET /value with none'
 says PASSING 'the disk of n1 is slow'

@@ -69,7 +69,7 @@ operate 125 'at 8 operate b replace'
 has 'DRD unchecked: cannot empty b.*delete /.*data-b/deep/starts'
 rm -r data-b
 operate 129 'at 8 operate b polish'
-has 'line 3: polish: unknown action'
+has 'line 2: polish: unknown action'
 
 # Other lines with these names are nodes.
 procfile

@@ -1,5 +1,6 @@
 /* drd shrink: the same failure, from less. */
 #include "cli/cmd.h"
+#include "cli/plan_file.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -345,6 +346,8 @@ static int run_shrink(struct cmd_context *c)
                 target_choose(&target, &c->error) && temporary_tree_create_locked(target.path, scratch, &c->error);
     if (good)
         typed_run_check_secrets(path, cmd_warn_text);
+    if (good && from.is_of_other_release)
+        plan_file_note_release(path);
     good = good && shrink_in(c, &from, target.path, scratch);
     if (good) {
         cmd_judged_add(path);

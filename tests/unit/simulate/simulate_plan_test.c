@@ -74,7 +74,7 @@ static void names_what_is_wrong(void **state)
     static const char *const bad[][2] = {
         {"at 1 cut n1\nwhen 2 heal", "line 2: when: not a line of a plan; expected at, event, fresh, strike, rest, calm, holds, hold, sleep, longer, "
                                      "delays, lines, schedule, random, clock, skews, files, loops, inside, events, test, workload, memory, "
-                                     "permissions, simulator, limit or end"},
+                                     "permissions, limit or end"},
         {"memory 512", "line 1: 512: not a size of at least 16M, such as 512M or 3G"},
         {"memory 9999999T", "line 1: 9999999T: not a size of at least 16M, such as 512M or 3G"},
         {"workload on", "line 1: on: not expected here, at the end of the line"},
