@@ -1,6 +1,5 @@
 /* drd shrink: the same failure, from less. */
 #include "cli/cmd.h"
-#include "cli/plan_file.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -9,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/duration.h"
+#include "cli/plan_file.h"
 #include "diagnose/diagnose.h"
 #include "doc/escape.h"
 #include "explore/lost_check.h"
