@@ -69,8 +69,8 @@ shows redacted.drd threads.c order "2 threads"
 expect 0 "$drd" report -o page.html runs/order.drd
 grep -q "<h3>Deadlock" page.html || wrong "no deadlock in the page"
 
-# In this run of late.c, no time follows a sleep, as in all simulated runs before 0.3.0.
-cp "$sources/late.drd" runs
+# In this run of late.c, which 0.3.0 packed, no time follows a sleep, as in all simulated runs before 0.3.0.
+cp "$sources/../../compat/untimed/late.drd" runs
 explain runs/late.drd
 grep -q "thread 0 has waited up to 70. ms for a mutex" out || wrong "a time that the run does not have is given as exact"
 

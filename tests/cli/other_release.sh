@@ -54,6 +54,11 @@ expect 0 "$drd" shrink -j 1 old.drd
 echo 'read -r _ </dev/null' >extra
 refuse 125 '*another release*old.drd*other events*drd simulate --again*' "$drd" whatif -j 1 --fail "$write=EIO" old.drd
 expect 1 "$drd" whatif -j 1 --seeds 1 old.drd
+mkdir other
+cp "$(command -v sh)" other/sh
+expect 0 "$drd" diff old.drd --with other/sh
+grep -q 'warning: another release.*other events' err || wrong "diff compares the runs of two simulators"
+has 'follows the recording to the end'
 
 echo 'exit 0' >extra
 refuse 125 '*another release*failure does not recur*' "$drd" whatif -j 1 --seeds 1 old.drd

@@ -27,12 +27,12 @@ at 0.5 cut n1 n2
 at 0.6 heal
 at 0.7 crash n3
 at 0.8 restart n3
-at 1.0 delay 40ms 60ms
-at 1.1 cut n2
+at 1.0 cut n2
 at 1.4 heal
 at 1.6 kill n1
+at 1.65 restart n1
 END
-COMMANDS=200 KILL=no RATE=200 RAFTKV_BUG=T01a "$drd" simulate --seed 23 --plan ten.plan -o first.drd -- \
+COMMANDS=200 KILL=no RATE=200 RAFTKV_BUG=T01a "$drd" simulate --seed 588 --plan ten.plan -o first.drd -- \
     sh "$workload" "$build" >out 2>err </dev/null || true
 expect 1 "$drd" triage --no-cache --no-source first.drd
 print=4:841086-T01 # of the rule that is broken, although the test fails in words of its own
@@ -41,7 +41,7 @@ expect 0 env -i PATH="$PATH" TMPDIR="$TMPDIR" DRD_SPOOL_BASE="$DRD_SPOOL_BASE" "
 /usr/bin/python3 -c 'import json, sys
 s = json.load(open("out"))
 assert s["fingerprint"] == sys.argv[1], s["fingerprint"]
-assert s["faults_before"] == 10 and (s["faults_after"] <= 6 or s["stopped"]), (s["faults_before"], s["faults_after"])
+assert s["faults_before"] == 10 and (s["faults_after"] <= 5 or s["stopped"]), (s["faults_before"], s["faults_after"])
 assert s["events_after"] < s["events_before"] * (0.75 if s["stopped"] else 0.5), (s["events_before"], s["events_after"])
 assert len(s["plan"].splitlines()) == s["steps_after"]
 assert s["plan"].splitlines()[-1].startswith("end "), s["plan"]
@@ -84,7 +84,7 @@ cat >knob.sh <<END
 . ./knob
 exec sh "$workload" "$build"
 END
-COMMANDS=200 "$drd" simulate --seed 23 --plan ten.plan -o knob.drd -- sh knob.sh >out 2>err </dev/null || true
+COMMANDS=200 "$drd" simulate --seed 588 --plan ten.plan -o knob.drd -- sh knob.sh >out 2>err </dev/null || true
 echo 'RAFTKV_BUG=none; export RAFTKV_BUG' >knob
 refuse 125 "drd: the failure $print did not recur; the rerun's result is: *; first difference sh#1@*: read = *" "$drd" shrink -o other.drd knob.drd
 

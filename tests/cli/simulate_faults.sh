@@ -41,10 +41,10 @@ world 1 "DRD_NODE=a $struck disk f"
 holds 'kill loses nothing' '/write/ && $1 < 303 { wrote = $4 + 1 } /has/ && $1 > 303 { has = $4 } { ok = has == wrote && wrote > 10 }'
 
 # Damage reaches what was synced. It needs a node that is down, and the run names the file.
-printf 'at 0.303 kill a\nat 0.4 damage a truncate 5\nat 0.5 restart a\nend 0.6\n' >plan
+printf 'at 0.303 kill a\nat 0.4 damage a truncate 6\nat 0.5 restart a\nend 0.6\n' >plan
 world 1 "DRD_NODE=a $struck disk f"
-holds 'a truncated file' '/sync .* ok/ && $1 < 303 { synced = $4 + 1 } /has/ && $1 > 303 { has = $4; torn = $6 } { ok = has && has - torn < synced }'
-"$drd" log --kind fault new.drd | grep -q 'a truncate 5 f' || wrong "the damaged file is not named"
+holds 'a truncated file' '/sync .* ok/ && $1 < 303 { synced = $4 + 1 } /has/ && $1 > 303 { has = $4; torn = $6 } { ok = torn == 1 && has <= synced }'
+"$drd" log --kind fault new.drd | grep -q 'a truncate 6 f' || wrong "the damaged file is not named"
 printf 'at 0.3 damage a flip\nat 0.303 kill a\nat 0.4 damage a flip 1 g\nend 0.6\n' >plan
 world 1 "DRD_NODE=a $struck disk f"
 grep -q 'node a is running; kill it' err && grep -q 'has not synced a file named g' err || wrong "no damage was refused"

@@ -48,6 +48,15 @@ says "NOT SEEN .* the line 'at 0.100000000 crash n1' did not take effect"
 age fault.verify 's/at 0.1[0-9]* crash/at 9 crash/'
 verify 2 sh test.sh :
 
+# A lasting fault must meet a call. The node syncs only at its start, and has no connection.
+for fault in 'disk n1 fail EIO' 'disk n1 slow 1s' 'disk n1 full' 'disk n1 lie' 'cut n1'; do
+    age fault.verify "s/^vary .*/&\nstep at 0.05 $fault/"
+    verify 2 sh test.sh 'sync file'
+    says "the line 'at 0.050000000 ${fault%% *} n1.*' did not take effect"
+done
+age fault.verify 's/^vary .*/&\nstep at 0.01 disk n1 slow 1ms/; s/^before .*/before 12 of 12/'
+verify 0 sh test.sh 'sleep 0.02; sync file'
+
 # Nothing shows that these cases provoke the failure. Saving one again without the failure changes nothing.
 age fault.verify '/crash n1/d'
 verify 2 sh test.sh :

@@ -2,6 +2,7 @@
 #include "simulate/answer.h"
 #include "simulate/disk.h"
 #include "simulate/disk_wait.h"
+#include "simulate/encounter.h"
 #include "simulate/machine.h"
 #include "simulate/mappings.h"
 #include "simulate/tree.h"
@@ -25,6 +26,8 @@
 
 uint64_t disk_time(const struct machine *m, struct process *p)
 {
+    if (m->node[p->node].disk.slow)
+        encounter_disk(m, p->node, FAULT_DISK_SLOW);
     return SYNC_LEAST + chance_below(&p->disk, SYNC_SPREAD) + m->node[p->node].disk.slow;
 }
 
@@ -33,7 +36,11 @@ int disk_refuses(const struct machine *m, const struct task *t, bool grows)
     const struct process *p = t ? t->process : NULL;
     if (!p || !p->node)
         return 0;
-    return m->node[p->node].disk.error ? m->node[p->node].disk.error : grows && m->node[p->node].disk.full ? ENOSPC : 0;
+    const int error = m->node[p->node].disk.error;
+    if (!error && !(grows && m->node[p->node].disk.full))
+        return 0;
+    encounter_disk(m, p->node, error ? FAULT_DISK_FAIL : FAULT_DISK_FULL);
+    return error ? error : ENOSPC;
 }
 
 void disk_set(struct machine *m, uint32_t node, enum fault_disk how, int64_t value)

@@ -6,6 +6,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "simulate/encounter.h"
 #include "simulate/files.h"
 #include "simulate/machine.h"
 #include "simulate/tree.h"
@@ -69,9 +70,10 @@ void disk_wait_until(struct machine *m, struct task *t, uint64_t time)
     disk_wait_blocks_signals(t, true);
 }
 
-bool disk_delays_write(const struct machine *m, const struct task *t, const struct file *f)
+bool disk_must_see_write(const struct machine *m, const struct task *t, const struct file *f)
 {
-    return m->node[t->process->node].disk.stalls || f->flags & O_DSYNC;
+    const uint32_t node = t->process->node;
+    return m->node[node].disk.stalls || m->node[node].disk.error || m->node[node].disk.full || f->flags & O_DSYNC;
 }
 
 void disk_wait_blocks_signals(struct task *t, bool waits)
@@ -84,6 +86,7 @@ void disk_wait_blocks_signals(struct task *t, bool waits)
 static long stall_answer(const struct machine *m, struct task *t)
 {
     const bool is_first = !t->is_stalled && !m->options.follow;
+    encounter_disk(m, t->process->node, FAULT_DISK_SLOW);
     t->is_stalled = true;
     disk_wait_blocks_signals(t, true);
     return is_first ? MAIL_STALLED : ANSWER_WAIT;

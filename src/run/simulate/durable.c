@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "simulate/encounter.h"
 #include "simulate/mappings.h"
 #include "simulate/model_recovery.h"
 #include "trace/calls.h"
@@ -280,15 +281,22 @@ static void flush_end(struct inode *i, struct sync sync)
     u->is_dirty = u->is_watched || u->old.count || u->size != i->size;
 }
 
+static bool sync_is_ignored(const struct machine *m, uint32_t node)
+{
+    if (m->node[node].disk.lies)
+        encounter_disk(m, node, FAULT_DISK_LIE);
+    return m->node[node].disk.lies;
+}
+
 struct sync durable_sync_begin(struct machine *m, struct inode *i, uint32_t node, struct span span)
 {
-    return m->node[node].disk.lies ? (struct sync){.span = span} : flush_begin(i, span);
+    return sync_is_ignored(m, node) ? (struct sync){.span = span} : flush_begin(i, span);
 }
 
 void durable_sync_end(struct machine *m, struct inode *i, uint32_t node, struct sync sync)
 {
     recovery_note_sync(m, node, i);
-    if (m->node[node].disk.lies)
+    if (sync_is_ignored(m, node))
         return;
     i->synced_by = node;
     flush_end(i, sync);
@@ -320,7 +328,7 @@ static void below_sync(struct machine *m, struct inode *d, uint32_t node)
 
 void durable_sync_all(struct machine *m, uint32_t node)
 {
-    if (m->node[node].disk.lies)
+    if (sync_is_ignored(m, node))
         return;
     below_sync(m, m->tree, node);
     journal_commit(m, node);

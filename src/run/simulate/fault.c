@@ -7,6 +7,7 @@
 
 #include "simulate/damage.h"
 #include "simulate/disk.h"
+#include "simulate/encounter.h"
 #include "simulate/fault.h"
 #include "simulate/model_recovery.h"
 #include "simulate/process.h"
@@ -38,13 +39,19 @@ uint32_t fault_node(struct machine *m, const char *name)
 bool fault_is_cut(const struct machine *m, uint32_t a, uint32_t b)
 {
     bool is_alone = m->alone[a] || m->alone[b];
-    return a && b && a != b && (m->cut[a][b] || (is_alone && !m->together[a][b]));
+    const bool is_cut = a && b && a != b && (m->cut[a][b] || (is_alone && !m->together[a][b]));
+    if (is_cut)
+        encounter_cut(m, a, b);
+    return is_cut;
 }
 
 /* Does what a sends not come to b? */
 bool fault_is_held(const struct machine *m, uint32_t a, uint32_t b)
 {
-    return a && b && m->held[a][b];
+    const bool is_held = a && b && m->held[a][b];
+    if (is_held)
+        encounter_cut(m, a, b);
+    return is_held;
 }
 
 bool fault_is_paused(const struct machine *m, const struct process *p)

@@ -258,6 +258,7 @@ struct machine {
             uint64_t slow;       /* ns more for each sync */
             int error;           /* of each write and sync, 0 none */
             bool full, lies, stalls;
+            struct plan_step *step[FAULT_DISKS]; /* the latest fault of each kind: encounter.h */
             bool is_damaged;     /* The model has chosen it for its minority. */
         } disk;
         struct journal *journal; /* durable_journal.c */
@@ -267,6 +268,7 @@ struct machine {
     struct hosts hosts;
     bool has_struck; /* A fault has hit a node. */
     bool cut[MACHINE_NODES][MACHINE_NODES], alone[MACHINE_NODES];
+    struct plan_step *cut_step[MACHINE_NODES][MACHINE_NODES]; /* the latest cut of each pair: encounter.h */
     bool together[MACHINE_NODES][MACHINE_NODES]; /* healed between these two, though one of them is alone */
     bool held[MACHINE_NODES][MACHINE_NODES]; /* cut one way: what is sent waits */
     uint32_t lose, duplicate;                /* datagrams, percent */

@@ -100,6 +100,7 @@ struct plan_step {
     struct schedule_sleep sleep; /* SLEEP; the place is in `words` */
     bool drawn;        /* FAULT: by a model, and no matter if it cannot be */
     bool met;          /* set by the machine: it came to pass */
+    bool is_idle;      /* ... FAULT: nothing has met it (encounter.h) */
     bool seen;         /* ... its moment or event was reached */
     bool waits, done;  /* ... AFTER: something has waited; it need not any more */
 };

@@ -107,7 +107,7 @@ static void fact_unmet(struct simulation *s)
     for (size_t i = 0; p && i < p->count; i++) {
         const struct plan_step *step = &p->step[i];
         const bool is_due = step->kind == PLAN_FAULT ? !end || step->at < end->at : step->kind == PLAN_SLEEP;
-        if (!step->met && (is_due || plan_names_event(step))) {
+        if ((!step->met || step->is_idle) && (is_due || plan_names_event(step))) {
             fact(s, SIMULATE_UNMET_FACT, plan_line(step), &(struct drd_error){0});
             return;
         }

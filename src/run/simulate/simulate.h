@@ -27,7 +27,7 @@ extern const char *const simulate_end_names[SIMULATE_ENDS];
 #define SIMULATE_FIRST "/.first/" /* In an overlay, this directory may replace the command's own program, by its base name. */
 #define SIMULATE_UNSTRUCK_FACT "unstruck" /* Faults were asked for, and none hit a node. */
 #define SIMULATE_RECOVERY_FACT "recover_within" /* simulate_options.recovery, for the commands that judge the run */
-#define SIMULATE_UNMET_FACT "plan_unmet" /* the first fault, sleep or change of an event that did not happen */
+#define SIMULATE_UNMET_FACT "plan_unmet" /* the first fault, sleep or change of an event that had no effect */
 #define SIMULATE_MODEL_FACT "model_digest" /* of the model that added its faults to the fact "plan" */
 #define SIMULATE_GIVEN_FACT "plan_given"   /* the plan without those faults */
 #define SIMULATE_RESUMED_FACT "follow_ns"  /* the recording's clock at the moment from which the run resumed it */

@@ -1,5 +1,6 @@
 /* A plan in force: faults at their moments, and decisions that fall otherwise. */
 #include "simulate/chance.h"
+#include "simulate/encounter.h"
 #include "simulate/fault.h"
 #include "simulate/machine.h"
 #include "simulate/settings.h"
@@ -33,6 +34,8 @@ static void fault_happens(struct machine *m, void *what)
     struct drd_error e = {0};
     s->seen = true;
     struct fault done = s->fault;
+    if (!s->drawn)
+        encounter_await(m, s);
     s->met = fault_execute_exactly(m, &done, &e);
     if (s->met && s->drawn && done.has_offset && !strpbrk(done.file, "*?"))
         s->fault = done; /* A shrunk plan then damages the same place, although the node has other files. */
@@ -149,7 +152,7 @@ void steps_begin(struct machine *m)
     m->step = xcalloc(p ? p->count + 1 : 1, sizeof *m->step);
     for (size_t i = 0; p && i < p->count; i++) {
         struct plan_step *s = &p->step[i];
-        s->met = s->seen = s->waits = s->done = false;
+        s->met = s->is_idle = s->seen = s->waits = s->done = false;
         m->afters += s->kind == PLAN_AFTER;
         if (plan_is_hold(s) || plan_is_setting(s))
             s->met = true;

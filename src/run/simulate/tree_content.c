@@ -284,9 +284,9 @@ bool tree_is_on_disk(const struct inode *i)
 void tree_lease(const struct machine *m, const struct task *t, const struct file *f, uint32_t wanted, struct lease_file *to)
 {
     const struct inode *i = f->inode;
-    if (!(wanted & LEASE_WRITE) || (f->flags & O_ACCMODE) == O_RDONLY || !tree_is_on_disk(i) || i->shared || disk_refuses(m, t, true))
+    if (!(wanted & LEASE_WRITE) || (f->flags & O_ACCMODE) == O_RDONLY || !tree_is_on_disk(i) || i->shared)
         return;
-    if (disk_delays_write(m, t, f))
+    if (disk_must_see_write(m, t, f))
         return;
     to->use = LEASE_WRITE;
     to->room = UINT32_MAX;
