@@ -5,7 +5,9 @@
 #include <stdio.h>
 
 #include "guess/guess.h"
-#include "guess/learn.h"
+#include "meaning/learn.h"
+#include "probe/layout.h"
+#include "probe/table.h"
 
 #define SAMPLING_LOOPS 4
 
@@ -95,6 +97,11 @@ bool guess_native(const struct probe_request *run, size_t runs, char **text, str
 /* native_learn.c. False if the objects did not behave like the nodes of one cluster. */
 struct watched;
 bool guess_native_learn(struct guess *g, struct watched *w);
+
+/* sample_table.c. The lines under `node` that fill a table with these samples. */
+void samples_columns_write(const struct layout *l, FILE *out);
+/* Adds the table of one run. */
+void samples_add(struct samples *s, const struct table *t, const struct nodes *n);
 
 /* places.c */
 void guess_places_write(const struct guess *g, const struct sampling *s, FILE *out);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "guess/draft.h"
-#include "guess/samples.h"
+#include "meaning/samples.h"
 #include "guess/signature.h"
 #include "probe/apply.h"
 #include "util/alloc.h"
@@ -139,10 +139,8 @@ static bool guess_learn(struct guess *g, const void *lessons, struct drd_error *
     struct samples *samples = samples_create(&g->layout);
     for (size_t i = 0; i < from->runs && !*why.message; i++)
         samples_read(samples, file, &from->run[i], from->is_cut, &why);
-    if (!*why.message) {
-        behaviour_learn(samples, &g->layout);
+    if (!*why.message)
         learn(samples, &g->learned);
-    }
     samples_destroy(samples);
     probe_file_free(file);
     free(draft);

@@ -6,7 +6,6 @@
 #include "util/text.h"
 
 #define DEPTH_MOST 4
-#define MEMBERS_NAME "^(prs|progress(es)?|(peer|member|voter|node|server|replica)(s|ids|map|list)|cluster)$"
 #define CONFIGURATION_NAME "^((raft|cluster)?conf(ig(uration)?)?s?|member(ship|s)|cluster|latest|current)$"
 #define OWNER_NAME "^(stor(age|e)|(raft|persistent|volatile)?state|core)$"
 
@@ -58,7 +57,7 @@ static void list_search(const struct calls *c, struct type *t, const char *path,
         struct list l = {.owner = t, .field = f};
         struct type *inner = struct_of(f->type);
         text_copy(path, l.path, sizeof l.path);
-        if (name_matches(f->name, MEMBERS_NAME) && holds_ids(c, &l)) {
+        if (name_is_usual(f->name, MEANS_MEMBERS) && holds_ids(c, &l)) {
             char *votes = votes_find(&l);
             l.score = (votes ? 2 * DEPTH_MOST : DEPTH_MOST) - depth + 1;
             *best = l.score > best->score ? l : *best;

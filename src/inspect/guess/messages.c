@@ -11,10 +11,7 @@
 #define HANDLERS_MOST 8
 #define PLACE_SIZE (5 * GO_NAME)
 
-#define TERM_NAME "^(curr?(ent)?|leader|cand(idate)?|follower|my|reply|resp|req)?s?term$"
-#define SENDER_NAME "^(cand(idate|iate)?|leader|from|src|source|sender)(id|index|idx|name|addr(ess)?)?$"
-#define RARE_SENDER_NAME "^(me|id|(server|node|peer)id)$"
-#define SUCCESS_NAME "grant|^(is)?(succe|accept|agree|voted?(for)?$)"
+#define VERDICTS (SAYS(GRANTED) | SAYS(SUCCESS) | SAYS(OUTCOME))
 #define OWN_SIDE_NAME "send|call|repl(y|ies)|resp|result|return|broadcast|build|prepare|make|fill"
 
 /* The names of fields; NULL if the struct has none. */
@@ -36,13 +33,13 @@ static const char *kind_find(const struct handler *h, const struct type *request
 {
     char *names = xasprintf("%s %s", h->name, strchr(request->name, '.') ? strchr(request->name, '.') : "");
     const char *kind = NULL;
-    if (name_matches(names, "pre(request)?vote"))
+    if (name_says(names, SAYS(WORD_PRE_VOTE)) != GRADE_NEVER)
         kind = "PreVote";
-    else if (name_matches(names, "vote"))
+    else if (name_says(names, SAYS(WORD_VOTE)) != GRADE_NEVER)
         kind = "RequestVote";
-    else if (name_matches(names, "snap"))
+    else if (name_says(names, SAYS(WORD_SNAPSHOT)) != GRADE_NEVER)
         kind = "InstallSnapshot";
-    else if (h->entries || name_matches(names, "append|heartbeat"))
+    else if (h->entries || name_says(names, SAYS(WORD_APPEND)) != GRADE_NEVER)
         kind = "AppendEntries";
     free(names);
     return kind;
@@ -52,29 +49,30 @@ static const char *kind_find(const struct handler *h, const struct type *request
  * Returns false if there are several, and none has the paper's name. */
 static bool success_find(struct type *reply, struct handler *h)
 {
-    h->success = field_name(reply, strstr(h->kind, "Vote") ? "grant" : "^(is)?succe", type_is_flag);
-    if (h->success)
+    const bool is_vote = strstr(h->kind, "Vote");
+    h->success = field_name(reply, is_vote ? SAYS(GRANTED) : SAYS(SUCCESS), type_is_flag);
+    if (h->success && (is_vote || strcasestr(h->success, "succe")))
         return true;
 
-    h->success = field_name(reply, SUCCESS_NAME, type_is_flag) ?: field_name(reply, "^(ok|result)$", type_is_flag);
+    h->success = field_name(reply, VERDICTS, type_is_flag);
     size_t count = 0;
-    for (size_t i = 0; i < reply->fields; i++)
-        count += type_is_flag(type_ready(reply->field[i].type)) && name_matches(reply->field[i].name, SUCCESS_NAME);
+    for (const struct type_field *f = reply->field; f < reply->field + reply->fields; f++)
+        count += type_is_flag(type_ready(f->type)) && name_says(f->name, VERDICTS) != GRADE_NEVER;
     return count <= 1;
 }
 
 static bool fields_read(const struct calls *c, struct type *request, struct type *reply, struct handler *h)
 {
-    h->term = field_name(request, TERM_NAME, type_is_number);
-    h->peer = field_name(request, SENDER_NAME, c->is_id);
-    h->peer = h->peer ? h->peer : field_name(request, RARE_SENDER_NAME, c->is_id);
-    h->index = field_name(request, "^(prev?|last|snap).*(index|idx)$", type_is_number);
-    h->log_term = field_name(request, "^(prev?|last|snap).*term$", type_is_number);
-    h->commit = field_name(request, "commit", type_is_number);
-    h->entries = field_name(request, ".", type_is_struct_list);
-    h->is_pre_vote = field_name(request, "^(is)?pre", type_is_flag);
-    h->has_variants = field_name(request, "type|kind|phase|mode|^(is)?prevote", is_any) && !h->is_pre_vote;
-    h->reply_term = field_name(reply, TERM_NAME, type_is_number);
+    const struct type_field *entries = field_matching(request, ".", type_is_struct_list);
+    h->term = field_name(request, SAYS(TERM), type_is_number);
+    h->peer = field_name(request, SAYS(CANDIDATE) | SAYS(LEADER) | SAYS(SENDER), c->is_id);
+    h->index = field_name(request, SAYS(PREV_INDEX) | SAYS(LAST_INDEX) | SAYS(SNAPSHOT_INDEX), type_is_number);
+    h->log_term = field_name(request, SAYS(PREV_TERM) | SAYS(LAST_TERM) | SAYS(SNAPSHOT_TERM), type_is_number);
+    h->commit = field_name(request, SAYS(COMMIT), type_is_number);
+    h->entries = entries ? entries->name : NULL;
+    h->is_pre_vote = field_name(request, SAYS(PRE_VOTE), type_is_flag);
+    h->has_variants = field_name(request, SAYS(TAG) | SAYS(PRE_VOTE), is_any) && !h->is_pre_vote;
+    h->reply_term = field_name(reply, SAYS(TERM), type_is_number);
     h->kind = kind_find(h, request);
     return h->kind && h->term && h->peer && h->reply_term && success_find(reply, h);
 }

@@ -233,7 +233,6 @@ bool catalog_read(struct catalog *c, struct program *p)
         map_fini(&c->owners);
         return false;
     }
-    layout_names_init(&c->names);
     return true;
 }
 
@@ -269,7 +268,6 @@ const char *catalog_unread_dwo(struct program *p)
 
 void catalog_fini(struct catalog *c)
 {
-    layout_names_fini(&c->names);
     map_fini(&c->seen);
     map_fini(&c->definitions);
     map_fini(&c->owners);

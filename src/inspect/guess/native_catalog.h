@@ -14,7 +14,6 @@ struct catalog_item {
 /* It lasts while the program is open. */
 struct catalog {
     struct program *program;
-    struct layout_names names;
     struct catalog_item *structure, *global;
     size_t structures, globals;
     struct map seen;        /* Each unit describes a struct again. */

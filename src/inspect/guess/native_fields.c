@@ -16,13 +16,13 @@
 
 /* ---- names ---- */
 
-static unsigned name_meanings(struct catalog *c, const char *name)
+static unsigned name_meanings(const char *name)
 {
     static const enum meaning wanted[] = {MEANS_TERM, MEANS_VOTE, MEANS_COMMIT, MEANS_ID,
                                           MEANS_ROLE, MEANS_BASE, MEANS_LAST,   MEANS_LOG};
     unsigned found = 0;
     for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++)
-        found |= (unsigned)layout_name_suggests(&c->names, name, wanted[i]) << wanted[i];
+        found |= (unsigned)name_suggests(name, wanted[i]) << wanted[i];
     return found;
 }
 
@@ -38,20 +38,21 @@ static const char *without_prefix(const char *name)
 }
 
 /* The shortest name wins, so LEADER is not PRE_LEADER or LEADER_TRANSFER. */
-static const char *enumerator_find(const struct type *t, const char *word)
+static struct role_name enumerator_find(const struct type *t, enum meaning role)
 {
-    const char *best = NULL;
-    for (size_t i = 0; i < t->fields; i++) {
-        const char *name = t->field[i].name;
-        if (strcasestr(name, word) && (!best || strlen(name) < strlen(best)))
-            best = name;
+    struct role_name best = {.value = MISSING};
+    for (const struct type_field *f = t->field; f < t->field + t->fields; f++) {
+        if (name_suggests(f->name, role) && (!*best.text || strlen(f->name) < strlen(best.text))) {
+            text_copy(f->name, best.text, sizeof best.text);
+            best.value = (int64_t)f->offset;
+        }
     }
     return best;
 }
 
 static bool is_role_enum(const struct type *t)
 {
-    return enumerator_find(t, "leader") && enumerator_find(t, "follow");
+    return enumerator_find(t, MEANS_LEADER).value != MISSING && enumerator_find(t, MEANS_FOLLOWER).value != MISSING;
 }
 
 /* ---- types ---- */
@@ -72,7 +73,7 @@ static const struct catalog_item *cast_next(struct catalog *c, const struct type
 {
     struct type *base = type_ready(f->type)->kind == TYPE_POINTER ? catalog_target(c, f->type) : NULL;
     const bool is_interface = has_vtable(c, base);
-    const bool is_log = catalog_is_handle(c, f->type) && layout_name_is_usual(&c->names, f->name, MEANS_LOG);
+    const bool is_log = catalog_is_handle(c, f->type) && name_is_usual(f->name, MEANS_LOG);
     if (!is_interface && !is_log)
         return NULL;
     for (size_t i = previous ? (size_t)(previous - c->structure) + 1 : 0; i < c->structures; i++) {
@@ -123,7 +124,7 @@ static unsigned meanings_reached(struct catalog *c, struct type *t, int depth)
         const struct type_field *f = &(struct type_field){t->field[i].name, .type = (pointer ?: &t->field[i])->type};
         struct entry_shape entry;
         struct type *inner = catalog_target(c, f->type);
-        found |= name_meanings(c, without_prefix(f->name));
+        found |= name_meanings(without_prefix(f->name));
         found |= list_read(c, type_ready(f->type), &entry) ? BIT(LOG) : 0;
         if (inner && (depth || !*f->name))
             found |= meanings_reached(c, inner, *f->name ? depth - 1 : depth);
@@ -193,11 +194,11 @@ static void scalar_add(const struct level *in, const char *name, struct type *t,
     } else if (!is_role_enum(number)) {
         leaf_add(in, name, whole, is_unset ? TYPE_INT : number->kind, NULL);
     } else {
-        const bool has_name = layout_name_suggests(&in->catalog->names, name, MEANS_ROLE);
+        const bool has_name = name_suggests(name, MEANS_ROLE);
         struct leaf *leaf = leaf_add(in, has_name ? name : "mode", whole, number->kind, NULL);
         if (leaf) {
-            text_copy(enumerator_find(number, "leader"), leaf->leader, sizeof leaf->leader);
-            text_copy(enumerator_find(number, "candidat") ?: "", leaf->candidate, sizeof leaf->candidate);
+            leaf->leader = enumerator_find(number, MEANS_LEADER);
+            leaf->candidate = enumerator_find(number, MEANS_CANDIDATE);
         }
     }
     free(whole);
@@ -211,7 +212,7 @@ static void vote_members_add(const struct level *in, const char *name, struct ty
     for (size_t i = 0; i < t->fields; i++) {
         const struct type_field *f = &t->field[i];
         char *member = xasprintf("%s.%s", path, f->name);
-        if (name_meanings(in->catalog, without_prefix(f->name)) & BIT(ID))
+        if (name_meanings(without_prefix(f->name)) & BIT(ID))
             scalar_add(in, name, f->type, member, is_unset);
         free(member);
     }
@@ -225,14 +226,14 @@ static void value_add(const struct level *in, const char *name, struct type *t, 
         is_unset = xasprintf("%s == None", path);
         held = xasprintf("(*%s).0", path);
         t = type_first_parameter(t);
-    } else if (t->kind == TYPE_POINTER && !value_is_text(value_at(t, 0)) && name_meanings(in->catalog, name)) {
+    } else if (t->kind == TYPE_POINTER && !value_is_text(value_at(t, 0)) && name_meanings(name)) {
         is_unset = xasprintf("%s == nil", path);
         held = xasprintf("(*%s)", path);
         t = type_ready(t->element);
     }
 
     struct type *members = catalog_struct(in->catalog, t);
-    if (members && layout_name_is_usual(&in->catalog->names, name, MEANS_VOTE))
+    if (members && name_is_usual(name, MEANS_VOTE))
         vote_members_add(in, name, members, held ?: path, is_unset);
     else
         scalar_add(in, name, t, held ?: path, is_unset);
@@ -307,7 +308,7 @@ static void part_add(const struct level *in, const char *name, struct level next
     if (*name) {
         const unsigned found = meanings_reached(in->catalog, next.real, DEPTH_MOST - next.depth);
         const unsigned common = next.depth > 2 ? BIT(ID) | BIT(ROLE) : 0; /* Most structs have such a name. */
-        const bool has_use = (found & ~common) || name_meanings(in->catalog, name);
+        const bool has_use = (found & ~common) || name_meanings(name);
         if (!has_use || (next.depth > 1 && in->shape->leaves.count > LEAVES_MOST))
             return;
         next.plain = plain_add(in, name, TYPE_STRUCT);
@@ -371,7 +372,7 @@ static void struct_add(const struct level *in)
 static bool may_hold_id(struct catalog *c, const struct catalog_item *global)
 {
     struct type *t = catalog_target(c, global->type);
-    const unsigned found = t ? meanings_reached(c, t, 1) : name_meanings(c, without_prefix(global->name));
+    const unsigned found = t ? meanings_reached(c, t, 1) : name_meanings(without_prefix(global->name));
     return (found & BIT(ID)) && !(found & BIT(TERM));
 }
 
@@ -400,6 +401,9 @@ static void field_restore(const struct shape *s, struct layout_field *f)
 {
     const struct leaf *leaf = shape_leaf(s, f);
     text_copy(leaf->path, f->path, sizeof f->path);
+    f->has_role_names = *leaf->leader.text;
+    f->leader = leaf->leader.value;
+    f->candidate = leaf->candidate.value;
     if (f->kind == FIELD_ENTRIES && !f->cost[MEANS_LOG] && !s->layout.has_only_tail)
         f->cost[MEANS_LOG] = UNNAMED_LOG_COST;
     if (leaf->depth) /* A timer or an event loop stops without its node. */
@@ -418,7 +422,7 @@ void shape_fields_read(struct shape *s, struct catalog *c, struct type *root)
         struct_add(&top);
     globals_add(top, root != NULL);
 
-    layout_read(&s->layout, &c->names, plain);
+    layout_read(&s->layout, &(struct layout_reach){0}, plain);
     for (size_t i = 0; i < s->layout.fields; i++)
         field_restore(s, &s->layout.field[i]);
     s->score = layout_settle(&s->layout);

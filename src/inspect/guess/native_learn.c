@@ -46,10 +46,7 @@ static void samples_make(struct lesson *l, const struct extent *x)
     int64_t value[LAYOUT_FIELDS + LOG_COLUMNS];
     l->samples = samples_create(&l->guess->layout);
     l->samples->is_merged = true;
-    for (size_t i = 0; i < w->texts.capacity; i++) {
-        if (w->texts.slot[i].value)
-            map_put(&l->samples->texts, w->texts.slot[i].key, xstrdup(w->texts.slot[i].value));
-    }
+    samples_texts_copy(l->samples, &w->texts);
     const bool has_indexes =
         x && x->list->leaf->list != LIST_MAP; /* A map is read by index, and has no last element. */
     for (size_t i = 0; i < LOG_COLUMNS; i++)
@@ -175,8 +172,6 @@ static void all_learn(struct lesson *l, const struct extent *x)
     struct guess *g = l->guess;
     list_set(l, x);
     samples_make(l, x);
-    behaviour_refute(l->samples, &g->layout);
-    behaviour_learn(l->samples, &g->layout);
     l->learning = learn(l->samples, &g->learned);
 }
 
@@ -237,62 +232,29 @@ static void log_choose(struct lesson *l)
     entry_suggest(l);
 }
 
-/* ---- roles and ids ---- */
+/* ---- the result ---- */
 
-/* An enum names the roles, even in a run without a leader. */
+/* The file calls the roles as their enum does. */
 static void roles_name(const struct lesson *l)
 {
     struct learned *out = &l->guess->learned;
-    for (const struct layout_field *f = NULL; (f = layout_next(&l->guess->layout, MEANS_ROLE, f));) {
-        const struct leaf *leaf = shape_leaf(l->watched->shape, f);
-        if (!*leaf->leader || !field_changes(l->samples, f))
-            continue;
-        out->role = f;
-        out->leader_id = NULL;
-        *out->dead = 0;
-        text_copy(leaf->leader, out->leader, sizeof out->leader);
-        text_copy(leaf->candidate, out->candidate, sizeof out->candidate);
+    if (!out->role || !out->role->has_role_names)
         return;
-    }
+    const struct leaf *leaf = shape_leaf(l->watched->shape, out->role);
+    text_copy(leaf->leader.text, out->leader, sizeof out->leader);
+    text_copy(leaf->candidate.text, out->candidate, sizeof out->candidate);
 }
 
-/* Whether a node went on after another one had begun with its id, in the run or only in its own process. */
-static bool has_twins(const struct samples *s, const struct layout_field *id, const struct layout_field *group,
-                      bool is_in_process)
+/* Without an id, a node has the name of its process. */
+static bool can_name_nodes(const struct lesson *l)
 {
-    struct map newest = {0};
-    bool has = false;
-    EACH_SAMPLE (s, x) {
-        const uint64_t name = map_pair_key((uint64_t)of(s, x, id), (uint64_t)of(s, x, group));
-        const uint64_t key = map_pair_key(is_in_process ? x->process : x->cluster, name);
-        if (!x->previous)
-            map_put(&newest, key, (void *)x);
-        has |= map_get(&newest, key) != x->first && rise_of(s, x, layout_find(s->layout, MEANS_TERM)) > 0;
-    }
-    map_fini(&newest);
-    return has;
-}
-
-/* Without an id, a node has the name of its process, and a vote names nobody. Returns false if the nodes cannot be told
- * apart. */
-static bool id_check(const struct lesson *l)
-{
-    struct learned *out = &l->guess->learned;
-    const bool is_voted_for = out->id && out->vote && vote_names_candidates(l->samples, out->vote, out->id);
-    const bool is_shared = out->id && has_twins(l->samples, out->id, out->group, is_voted_for);
-    if (is_shared && is_voted_for) /* A process has several clusters. The model tells those of others apart. */
-        return false;
-    if (!is_voted_for)
-        out->vote = NULL;
-    if (out->id && (is_shared || (!is_voted_for && !out->id->cost[MEANS_ID])))
-        out->id = out->leader_id = NULL;
-    out->has_twins = false;
+    const struct learned *out = &l->guess->learned;
     for (size_t i = 1; !out->id && i < l->rows; i++) {
         const struct object *one = l->row[i - 1]->object, *other = l->row[i]->object;
         if (one != other && one->process == other->process && one->run == other->run)
             return false;
     }
-    return true;
+    return !out->has_clusters; /* The model tells only those of different processes apart. */
 }
 
 bool guess_native_learn(struct guess *g, struct watched *w)
@@ -305,11 +267,12 @@ bool guess_native_learn(struct guess *g, struct watched *w)
     rows_collect(&l);
     log_choose(&l);
     roles_name(&l);
-    const bool has_names = id_check(&l);
+    const bool has_names = can_name_nodes(&l);
+    const bool has_role = field_changes(l.samples, g->learned.role);
     g->is_vote_signed = g->learned.vote && g->learned.vote->type->kind == TYPE_INT;
     samples_destroy(l.samples);
     free(l.row);
     /* Many programs have a term and a state. Only a Raft also has votes or the paper's roles. */
-    const bool has_roles = g->learned.role && (*g->learned.candidate || g->learned.has_log);
+    const bool has_roles = has_role && (*g->learned.candidate || g->learned.has_log);
     return has_names && (has_roles || g->learned.vote);
 }

@@ -3,7 +3,8 @@
 #ifndef DRD_GUESS_NATIVE_SHAPE_H
 #define DRD_GUESS_NATIVE_SHAPE_H
 
-#include "guess/learn.h"
+#include "meaning/learn.h"
+#include "probe/layout.h"
 #include "guess/native_catalog.h"
 #include "probe/probe.h"
 
@@ -36,11 +37,17 @@ enum list_kind {
     LIST_OTHER, /* Its entries have a known type, but no expression reads them. */
 };
 
+/* A constant of an enum. */
+struct role_name {
+    char text[LEARNED_VALUE]; /* "": there is none */
+    int64_t value;
+};
+
 /* A value that the node reaches. */
 struct leaf {
     char path[LAYOUT_PATH];
     char interface[LAYOUT_PATH], class[LAYOUT_PATH]; /* The path is valid if that pointer has this class; may be "". */
-    char leader[LEARNED_VALUE], candidate[LEARNED_VALUE]; /* names in an enum; may be "" */
+    struct role_name leader, candidate;
     bool is_outside;                                      /* It is in a global variable beside the node's struct. */
     int depth;                                            /* of its struct in the node */
     enum list_kind list;

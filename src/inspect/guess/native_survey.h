@@ -3,7 +3,8 @@
 #define DRD_GUESS_NATIVE_SURVEY_H
 
 #include "guess/native_shape.h"
-#include "guess/samples.h"
+#include "meaning/samples.h"
+#include "probe/table.h"
 #include "values/read_words.h"
 
 #define TERM_MOST (1 << 22) /* A higher number is a time, an address, or memory that was not initialized. */

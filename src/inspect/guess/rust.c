@@ -16,13 +16,11 @@
 struct choice {
     struct guess *guess;
     char (*tried)[GO_NAME]; /* the types to skip, up to an empty name; may be NULL */
-    struct layout_names names;
     unsigned score;
 };
 
 struct search {
     struct program *program;
-    struct layout_names *names;
     struct map units;
     struct map seen; /* by name and size: each unit describes a type again */
     struct type **type;
@@ -57,7 +55,7 @@ static void function_see(void *search, const struct rust_function *f)
     if (t->kind == TYPE_POINTER || map_get(&s->seen, key))
         return;
     map_put(&s->seen, key, t);
-    if (rust_type_is_promising(s->names, t))
+    if (rust_type_is_promising(t))
         *ARRAY_ADD(s->type, s->types) = t;
 }
 
@@ -126,7 +124,7 @@ static bool was_tried(const struct choice *c, const struct type *t)
 static bool program_see(void *choice, struct program *p)
 {
     struct choice *c = choice;
-    struct search s = {p, .names = &c->names};
+    struct search s = {.program = p};
     if (p->go)
         return false;
 
@@ -139,7 +137,7 @@ static bool program_see(void *choice, struct program *p)
         if (was_tried(c, s.type[i]))
             continue;
         rust_fields_read(&f, s.type[i], &s.units);
-        unsigned score = layout_read(l, &c->names, f.plain);
+        unsigned score = layout_read(l, &(struct layout_reach){0}, f.plain);
         score = score && layout_find(l, MEANS_ID) ? score + (s.type[i]->kind == TYPE_VARIANT) : 0;
         has_one |= score != 0;
         if (score > c->score) {
@@ -158,9 +156,7 @@ static bool program_see(void *choice, struct program *p)
 static bool type_choose(struct guess *g, const struct probe_request *r, char (*tried)[GO_NAME])
 {
     struct choice c = {g, .tried = tried};
-    layout_names_init(&c.names);
     const bool is_found = probe_programs_each(r, program_see, &c, NULL);
-    layout_names_fini(&c.names);
     return is_found;
 }
 

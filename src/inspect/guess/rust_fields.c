@@ -112,17 +112,13 @@ enum rust_role rust_role_of(const char *name)
 {
     size_t length;
     name = rust_short_name(name, &length);
-    static const char *const words[] = {NULL, "follower", "candidate", "leader"};
-    static const char *const ends[] = {"", "state", "role", "data"};
-    for (enum rust_role role = RUST_FOLLOWER; role <= RUST_LEADER; role++) {
-        const size_t word = strlen(words[role]);
-        for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
-            if (length == word + strlen(ends[i]) && !strncasecmp(name, words[role], word) &&
-                !strncasecmp(name + word, ends[i], length - word))
-                return role;
-        }
-    }
-    return RUST_NO_ROLE;
+    char own[SIMPLE_NAME];
+    snprintf(own, sizeof own, "%.*s", (int)length, name);
+    if (name_is_usual(own, MEANS_FOLLOWER))
+        return RUST_FOLLOWER;
+    if (name_is_usual(own, MEANS_CANDIDATE))
+        return RUST_CANDIDATE;
+    return name_is_usual(own, MEANS_LEADER) ? RUST_LEADER : RUST_NO_ROLE;
 }
 
 static bool is_role_enum(const struct type *t)
@@ -143,7 +139,7 @@ static bool is_role_argument(const struct type *outer, const struct type *t)
 }
 
 /* Returns a bit for each of the meanings that decide whether a type can be a node. */
-static unsigned meanings_find(struct layout_names *names, struct type *t, int depth)
+static unsigned meanings_find(struct type *t, int depth)
 {
     static const enum meaning wanted[] = {MEANS_TERM, MEANS_VOTE, MEANS_COMMIT};
     unsigned found = 0;
@@ -151,18 +147,18 @@ static unsigned meanings_find(struct layout_names *names, struct type *t, int de
     if (depth == NESTING_MOST)
         return 0;
     if (is_owning_pointer(t))
-        return meanings_find(names, t->element, depth + 1);
+        return meanings_find(t->element, depth + 1);
     for (size_t i = 0; (t->kind == TYPE_STRUCT || is_role_enum(t)) && i < t->fields && t->field[i].type; i++) {
         for (size_t k = 0; k < sizeof wanted / sizeof *wanted; k++)
-            found |= (unsigned)layout_name_suggests(names, t->field[i].name, wanted[k]) << wanted[k];
-        found |= meanings_find(names, t->field[i].type, depth + 1);
+            found |= (unsigned)name_suggests(t->field[i].name, wanted[k]) << wanted[k];
+        found |= meanings_find(t->field[i].type, depth + 1);
     }
     return found;
 }
 
-bool rust_type_is_promising(struct layout_names *names, struct type *t)
+bool rust_type_is_promising(struct type *t)
 {
-    const unsigned found = meanings_find(names, t, 0);
+    const unsigned found = meanings_find(t, 0);
     return (found & 1u << MEANS_TERM) && found != 1u << MEANS_TERM;
 }
 

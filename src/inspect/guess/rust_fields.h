@@ -21,7 +21,7 @@ struct rust_fields {
 };
 
 /* Whether the type or one inside it has names for a term, and for a vote or a commit index. */
-bool rust_type_is_promising(struct layout_names *names, struct type *t);
+bool rust_type_is_promising(struct type *t);
 /* `units` keeps what was read of the program's units; free it with map_free. */
 void rust_fields_read(struct rust_fields *f, struct type *t, struct map *units);
 void rust_fields_fini(struct rust_fields *f);

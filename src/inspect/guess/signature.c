@@ -128,25 +128,43 @@ bool name_matches(const char *name, const char *pattern)
     return is_match;
 }
 
-static const struct type_field *field_search(struct type *t, const char *pattern, bool (*fits)(struct type *t),
-                                             int depth)
+/* A field is wanted by its pattern, or else by its sayings. */
+struct wanted {
+    const char *pattern;
+    uint32_t sayings;
+    type_test fits;
+    const struct type_field *best;
+};
+
+static enum grade grade_of(const struct wanted *w, const struct type_field *f)
 {
-    const struct type_field *found = NULL;
-    for (size_t i = 0; i < t->fields; i++) {
-        if (fits(type_ready(t->field[i].type)) && name_matches(t->field[i].name, pattern))
-            return &t->field[i];
-    }
-    for (size_t i = 0; i < t->fields && !found && depth < EMBEDDED_MOST; i++) {
-        struct type *inner = type_ready(t->field[i].type);
-        if (t->field[i].is_embedded && inner->kind == TYPE_STRUCT)
-            found = field_search(inner, pattern, fits, depth + 1);
-    }
-    return found;
+    if (!f || !w->fits(type_ready(f->type)))
+        return GRADE_NEVER;
+    if (w->pattern)
+        return name_matches(f->name, w->pattern) ? GRADE_USUAL : GRADE_NEVER;
+    return name_says(f->name, w->sayings);
 }
 
-const struct type_field *field_matching(struct type *t, const char *pattern, bool (*fits)(struct type *t))
+static const struct type_field *field_search(struct type *t, struct wanted *w, int depth)
 {
-    return field_search(t, pattern, fits, 0);
+    for (const struct type_field *f = t->field; f < t->field + t->fields; f++)
+        w->best = grade_of(w, f) < grade_of(w, w->best) ? f : w->best;
+    for (size_t i = 0; i < t->fields && depth < EMBEDDED_MOST; i++) {
+        struct type *inner = type_ready(t->field[i].type);
+        if (t->field[i].is_embedded && inner->kind == TYPE_STRUCT)
+            field_search(inner, w, depth + 1);
+    }
+    return w->best;
+}
+
+const struct type_field *field_matching(struct type *t, const char *pattern, type_test fits)
+{
+    return field_search(t, &(struct wanted){.pattern = pattern, .fits = fits}, 0);
+}
+
+const struct type_field *field_saying(struct type *t, uint32_t sayings, type_test fits)
+{
+    return field_search(t, &(struct wanted){.sayings = sayings, .fits = fits}, 0);
 }
 
 bool type_is_number(struct type *t)
@@ -164,9 +182,9 @@ bool type_is_string(struct type *t)
     return t->kind == TYPE_SEQUENCE && t->element == &type_byte;
 }
 
-const char *field_name(struct type *t, const char *pattern, bool (*fits)(struct type *t))
+const char *field_name(struct type *t, uint32_t sayings, type_test fits)
 {
-    const struct type_field *f = field_matching(t, pattern, fits);
+    const struct type_field *f = field_saying(t, sayings, fits);
     return f ? f->name : NULL;
 }
 

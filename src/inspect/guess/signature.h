@@ -2,6 +2,7 @@
 #ifndef DRD_GUESS_SIGNATURE_H
 #define DRD_GUESS_SIGNATURE_H
 
+#include "meaning/names.h"
 #include "values/resolve.h"
 
 #define SIGNATURE_MOST 6
@@ -23,11 +24,16 @@ struct method {
 bool method_next(struct program *p, struct type *receiver, const char *only, uint64_t *i, struct method *out);
 /* The struct that a type is or points to; NULL if there is none. Accepts NULL. */
 struct type *struct_of(struct type *t);
-/* The first field of a struct, or of one embedded in it, whose name matches an extended regular expression and whose
- * type `fits`. Names are compared in lower case and without underscores. NULL if there is none. */
-const struct type_field *field_matching(struct type *t, const char *pattern, bool (*fits)(struct type *t));
-const char *field_name(struct type *t, const char *pattern, bool (*fits)(struct type *t)); /* its name, or NULL */
+
+/* Whether a name matches an extended regular expression, in lower case and without underscores. */
 bool name_matches(const char *name, const char *pattern);
+
+/* These search a struct, and those embedded in it, for a field whose type `fits`. NULL: there is none. The first takes
+ * the first name that matches, and the others the first with the best grade. */
+typedef bool (*type_test)(struct type *t);
+const struct type_field *field_matching(struct type *t, const char *pattern, type_test fits);
+const struct type_field *field_saying(struct type *t, uint32_t sayings, type_test fits);
+const char *field_name(struct type *t, uint32_t sayings, type_test fits); /* of field_saying */
 
 bool type_is_number(struct type *t);
 bool type_is_flag(struct type *t);

@@ -107,17 +107,18 @@ static void step_read(const struct calls *c, const struct method *m, struct step
     struct type *t = m->arguments == 1 && name_matches(m->name, STEP_NAME) ? struct_of(m->argument->type) : NULL;
     if (!t)
         return;
+    const struct type_field *reject = field_matching(t, "^reject(ed)?$", type_is_flag);
     *s = (struct step){t,
-                       field_matching(t, "^(msg|message)?(type|kind)$", type_is_number),
-                       .from = field_name(t, "^(from|src|sender)(id)?$", c->is_id),
-                       .to = field_name(t, "^(to|dst|dest|receiver)(id)?$", c->is_id),
-                       .term = field_name(t, "^term$", type_is_number),
-                       .index = field_name(t, "^(log)?(index|idx)$", type_is_number),
-                       .log_term = field_name(t, "^logterm$", type_is_number),
-                       .commit = field_name(t, "commit", type_is_number),
-                       .entries = field_name(t, "entr", type_is_struct_list),
-                       .success = field_name(t, "^(success|granted|ok)$", type_is_flag),
-                       .reject = field_name(t, "^reject(ed)?$", type_is_flag)};
+                       field_saying(t, SAYS(TAG), type_is_number),
+                       .from = field_name(t, SAYS(SENDER), c->is_id),
+                       .to = field_name(t, SAYS(RECEIVER), c->is_id),
+                       .term = field_name(t, SAYS(TERM), type_is_number),
+                       .index = field_name(t, SAYS(INDEX), type_is_number),
+                       .log_term = field_name(t, SAYS(LAST_TERM), type_is_number),
+                       .commit = field_name(t, SAYS(COMMIT), type_is_number),
+                       .entries = field_name(t, SAYS(ENTRIES), type_is_struct_list),
+                       .success = field_name(t, SAYS(GRANTED) | SAYS(SUCCESS), type_is_flag),
+                       .reject = reject ? reject->name : NULL};
     if (s->kind_field && s->from && s->to && s->term)
         kinds_find(c->program, s);
 }

@@ -30,8 +30,7 @@ struct search {
     struct own_struct *own;
     size_t owns;
     bool has_term, has_decision; /* of any struct */
-    struct layout_names names;
-    bool has_names;
+    struct layout_reach reach;
     struct node_struct **found;
     size_t founds;
 };
@@ -57,27 +56,15 @@ static bool is_own(const struct search *s, const char *package)
     return owner == CODE_PROJECT || owner == s->owner;
 }
 
-static struct layout_names *names_of(struct search *s)
+/* Among all dependencies, some struct has any rare name. */
+static bool names_term(const struct search *s, const char *name)
 {
-    if (!s->has_names)
-        layout_names_init(&s->names);
-    s->has_names = true;
-    return &s->names;
-}
-
-/* The patterns are compiled and run only for a name that has one of the words. */
-static bool suggests(struct search *s, const char *name, const char *const *words, enum meaning m)
-{
-    return text_mentions_any(name, words) && layout_name_suggests(names_of(s), name, m);
+    return s->owner == CODE_PROJECT ? name_suggests(name, MEANS_TERM) : name_is_usual(name, MEANS_TERM);
 }
 
 static void fields_see(struct search *s, struct own_struct *o)
 {
-    static const char *const terms[] = {"term", "epoch", "ballot", "view", "round", "generation", "era", NULL};
-    static const char *const term[] = {"term", NULL}; /* Among all dependencies, some struct has any rare name. */
     static const char *const types_of_parts[] = {"leader", "log", "stor", NULL};
-    static const char *const votes[] = {"vot", "support", "granted", "cho", "candidate", "ballot", NULL};
-    static const char *const commits[] = {"commit", NULL};
     static const char *const parts[] = {"vot", "commit", "entries", "ents", "log", "last", "addr", NULL};
     const struct go_types *types = &s->program->types.go;
     struct go_field field;
@@ -85,10 +72,10 @@ static void fields_see(struct search *s, struct own_struct *o)
     for (uint64_t i = 0; go_field_at(types, o->descriptor, i, &field); i++) {
         const bool is_typed = go_type_read(types, field.type, &type) && text_ends(type.name, ".Term");
         o->has_list |= type.kind == GO_SLICE;
-        o->has_term |= is_typed || suggests(s, field.name, s->owner == CODE_PROJECT ? terms : term, MEANS_TERM);
+        o->has_term |= is_typed || names_term(s, field.name);
         o->has_part |= text_mentions_any(field.name, parts) && !strcasestr(field.name, "logger");
-        s->has_decision = s->has_decision || suggests(s, field.name, votes, MEANS_VOTE) ||
-                          suggests(s, field.name, commits, MEANS_COMMIT);
+        s->has_decision = s->has_decision || name_suggests(field.name, MEANS_VOTE) ||
+                          name_suggests(field.name, MEANS_COMMIT);
     }
     o->has_part |=
         go_type_read(types, o->descriptor, &type) && text_mentions_any(strchrnul(type.name, '.'), types_of_parts);
@@ -184,7 +171,7 @@ static bool node_struct_read(struct search *s, struct type *t, struct node_struc
     if (!dot || strchr(dot, '[') || !type_go_package(&s->program->types, t->address, n->package))
         return false;
     n->name = dot + 1;
-    n->score = layout_read(&n->layout, &s->names, t);
+    n->score = layout_read(&n->layout, &s->reach, t);
     return n->score && !layout_is_message(&n->layout) && !(s->is_implicit && has_shipped_file(n->package));
 }
 
@@ -201,11 +188,11 @@ static bool may_add_parts(const struct own_struct *o, const struct type *t)
 static void layouts_read(struct search *s)
 {
     struct type *held[HELD_MOST];
-    s->names.reaches_far = true;
-    s->names.held = held;
-    for (const struct own_struct *o = s->own; o < s->own + s->owns && s->names.helds < HELD_MOST; o++) {
+    s->reach.reaches_far = true;
+    s->reach.held = held;
+    for (const struct own_struct *o = s->own; o < s->own + s->owns && s->reach.helds < HELD_MOST; o++) {
         if (o->has_term || o->has_part)
-            held[s->names.helds++] = own_type(s, o);
+            held[s->reach.helds++] = own_type(s, o);
     }
 
     struct node_struct *n = xcalloc(1, sizeof *n);
@@ -216,9 +203,9 @@ static void layouts_read(struct search *s)
         n = xcalloc(1, sizeof *n);
     }
     free(n);
-    s->names.helds = 0;
-    map_free(&s->names.holders);
-    s->names.holders = (struct map){0};
+    s->reach.helds = 0;
+    map_free(&s->reach.holders);
+    s->reach.holders = (struct map){0};
 }
 
 /* A node has methods to elect and to replicate, even if its fields have names of its author's own. */
@@ -248,7 +235,7 @@ static void unnamed_read(struct search *s)
         const char *term = o->has_list ? layout_shared_name(own_type(s, o)) : NULL;
         if (!term)
             continue;
-        names_of(s)->term = term;
+        s->reach.term = term;
         if (!node_struct_read(s, own_type(s, o), n) || !has_raft_methods(s->program, n))
             continue;
         *ARRAY_ADD(s->found, s->founds) = n;
@@ -335,8 +322,7 @@ static void search_run(struct search s, struct node_structs *out)
         unnamed_read(&s);
     if (s.founds)
         best_choose(&s, out);
-    if (s.has_names)
-        layout_names_fini(&s.names);
+    map_free(&s.reach.holders);
     free(s.found);
     free(s.own);
 }

@@ -24,114 +24,30 @@
 #define KIND(kind) (1u << FIELD_##kind)
 #define NAMES (KIND(NUMBER) | KIND(TEXT) | KIND(RECORD))
 #define FLAGS (KIND(NUMBER) | KIND(BOOL))
-#define NOW "(current|curr?|my|now|local|raft)?"
-#define LAST "(last|latest|max|end|tail)(raft)?(log)?(entry)?"
-#define SNAPSHOT                                                                                                       \
-    "(last|latest|current)?((in|ex)cluded?|snap(shot)?(ted)?|compact(ed)?|trimmed)(last)?(included?)?(log)?"
 
-/* Names are compared in lower case and without underscores. A name inside a struct is tried with that struct's name in
- * front too, so that `snapshot.index` is found like `snapshotIndex`. */
-static const struct {
-    unsigned kinds;
-    const char *usual, *rare;
-} meanings[MEANINGS] = {
-    [MEANS_TERM] = {KIND(NUMBER), "^" NOW "term(id|num|number|no|value)?$",
-                    "^" NOW "(epoch|ballot|view|round|generation|era)$"},
-    [MEANS_VOTE] = {NAMES | KIND(OPTIONAL),
-                    "^(last|has)?" NOW "(vote|vot(ed?|ing)(for|to)?(id|peer|node|server|candidate)|voted?(for|to))$",
-                    "^(voted|votee|support(ed|s)?|granted(to)?|chosen|choice|candidate(id)?|ballotfor)$"},
-    [MEANS_VOTE_TERM] = {KIND(NUMBER), "^(last)?voted?(in|for)?term$", "^termvoted$"},
-    [MEANS_COMMIT] = {KIND(NUMBER), "^(last|max|highest)?commit(t?ed)?(log)?(index|idx|id|len|length)?$",
-                      "^((quick|known|current|curr?|my|local|log)commit|commit(t?ed)?(pos|point|seq|upto|num))"},
-    [MEANS_ID] =
-        {NAMES,
-         "^(me|id|self|myself|sid|(self|my|own|this|local)?(self|my|own|node|server|local|peer|raft|replica|member)"
-         "(id|index|idx|name)|nid)$",
-         "^(name|(self|my|local|node)?(addr(ess)?|url|endpoint)|index|idx|port|rank)$"},
-    [MEANS_GROUP] = {NAMES, "^(gid|(group|shard|cluster|region)(id|name))$", "^(group|shard)$"},
-    [MEANS_ROLE] = {FLAGS | KIND(TEXT), "^(" NOW "|node|server|peer)(role|state|status|identity)$",
-                    "(role|state|status|identity|mode|type|position|character|phase|duty|job|(is|am)leader)$"},
-    [MEANS_STOPPED] = {FLAGS, "^(is|has)?(dead|killed|kill|stopp?ed|stop|shutdown|closed|crashed)(flag)?$", "^done$"},
-    [MEANS_RUNNING] = {FLAGS, "^(is)?(a?live|running)$", "^(is)?active$"},
-    [MEANS_BASE] = {KIND(NUMBER), "^(" SNAPSHOT "(index|idx)|(log)?(base|offset)(index|idx)?)$",
-                    "^(index0|(first|start)(log)?(index|idx)|logstart|.*snap.*(len|length|count))$"},
-    [MEANS_BASE_TERM] = {KIND(NUMBER), "^(" SNAPSHOT "|(log)?(base|offset))term$", "term|epoch"},
-    [MEANS_LAST] = {KIND(NUMBER), "^" LAST "(index|idx)$", "^indexoflastentry$"},
-    [MEANS_LAST_TERM] = {KIND(NUMBER), "^" LAST "term$", "^termoflastentry$"},
-    [MEANS_LOCK] = {KIND(LOCK), "^(mu|m|mux|mtx|mutex|rwmutex|lock|rwlock|rwmu)$", "."},
-    [MEANS_LOG] = {KIND(ENTRIES), "^(raft)?(logs?|(log)?entries|logentrys?)$", "log|entr|journal|history|ents$"},
-    [MEANS_LOG_MAP] = {KIND(ENTRY_MAP), "^(raft)?(logs?|(log)?entries|logentrys?)$", "^(log|entry)(map|store|s)$"},
-    [MEANS_STORAGE] = {KIND(OBJECT), "^persister$", "persist|stor|disk"},
+/* The kinds of fields that can have each meaning. */
+static const unsigned kinds[MEANINGS] = {
+    [MEANS_TERM] = KIND(NUMBER),
+    [MEANS_VOTE] = NAMES | KIND(OPTIONAL),
+    [MEANS_VOTE_TERM] = KIND(NUMBER),
+    [MEANS_COMMIT] = KIND(NUMBER),
+    [MEANS_ID] = NAMES,
+    [MEANS_GROUP] = NAMES,
+    [MEANS_ROLE] = FLAGS | KIND(TEXT),
+    [MEANS_STOPPED] = FLAGS,
+    [MEANS_RUNNING] = FLAGS,
+    [MEANS_BASE] = KIND(NUMBER),
+    [MEANS_BASE_TERM] = KIND(NUMBER),
+    [MEANS_LAST] = KIND(NUMBER),
+    [MEANS_LAST_TERM] = KIND(NUMBER),
+    [MEANS_LOCK] = KIND(LOCK),
+    [MEANS_LOG] = KIND(ENTRIES),
+    [MEANS_LOG_MAP] = KIND(ENTRY_MAP),
+    [MEANS_STORAGE] = KIND(OBJECT),
 };
 
-/* Other pointers lead to neighbours and owners. */
-static const char inner_pattern[] = "log|stat|persistent|volatile|stable|meta|conf|opt|snap|term|core";
-/* The term or id in such a struct is not the node's. */
-static const char foreign_pattern[] = "snap|last|entry|prev|leader|peer|msg|args|req|reply|cand|follow|vot";
-/* What is behind such a field is no part of the consensus. */
-static const char outside_pattern[] = "fsm|machine|^sm$|appl|trans|rpc|net|conn|client|logger|metric|trac|cache|pool";
 /* The one value of a struct that guards, saves or watches it. */
 static const char *const wrapped_names[] = {"v", "val", "value", "item", "inner", NULL};
-
-void layout_names_init(struct layout_names *names)
-{
-    *names = (struct layout_names){0};
-    for (int m = 0; m < MEANINGS; m++) {
-        regcomp(&names->usual[m], meanings[m].usual, REG_EXTENDED | REG_NOSUB);
-        regcomp(&names->rare[m], meanings[m].rare, REG_EXTENDED | REG_NOSUB);
-    }
-    regcomp(&names->inner, inner_pattern, REG_EXTENDED | REG_NOSUB);
-    regcomp(&names->foreign, foreign_pattern, REG_EXTENDED | REG_NOSUB);
-    regcomp(&names->outside, outside_pattern, REG_EXTENDED | REG_NOSUB);
-}
-
-void layout_names_fini(struct layout_names *names)
-{
-    for (int m = 0; m < MEANINGS; m++) {
-        regfree(&names->usual[m]);
-        regfree(&names->rare[m]);
-    }
-    regfree(&names->inner);
-    regfree(&names->foreign);
-    regfree(&names->outside);
-    map_fini(&names->known);
-    map_free(&names->holders);
-}
-
-/* The same names come again in every struct that reaches theirs, and regexec is slow. */
-static bool matches(struct layout_names *names, const regex_t *pattern, const char *name)
-{
-    static char yes, no;
-    const uint64_t key = map_pair_key((uintptr_t)pattern, map_text_key(name));
-    const char *known = map_get(&names->known, key);
-    if (!known)
-        map_put(&names->known, key, (void *)(known = regexec(pattern, name, 0, NULL, 0) ? &no : &yes));
-    return known == &yes;
-}
-
-static void name_simplify(const char *name, char out[LAYOUT_NAME])
-{
-    size_t length = 0;
-    for (name += strncmp(name, "m_", 2) ? 0 : 2; *name && length + 1 < LAYOUT_NAME; name++) {
-        if (*name != '_')
-            out[length++] = (char)tolower((unsigned char)*name);
-    }
-    out[length] = 0;
-}
-
-bool layout_name_is_usual(struct layout_names *names, const char *name, enum meaning m)
-{
-    char simple[LAYOUT_NAME];
-    name_simplify(name, simple);
-    return matches(names, &names->usual[m], simple);
-}
-
-bool layout_name_suggests(struct layout_names *names, const char *name, enum meaning m)
-{
-    char simple[LAYOUT_NAME];
-    name_simplify(name, simple);
-    return matches(names, &names->usual[m], simple) || matches(names, &names->rare[m], simple);
-}
 
 /* ---- types ---- */
 
@@ -195,62 +111,58 @@ bool layout_interface_is_general(const struct type *interface)
 }
 
 /* The indices of the structs that the interface may hold, and then SIZE_MAX. Many walks meet the same interface. */
-static const size_t *holders_list(struct layout_names *names, struct type *interface)
+static const size_t *holders_list(struct layout_reach *reach, struct type *interface)
 {
-    size_t *list = map_get(&names->holders, (uintptr_t)interface), count = 0;
+    size_t *list = map_get(&reach->holders, (uintptr_t)interface), count = 0;
     if (list)
         return list;
-    list = xmalloc((names->helds + 1) * sizeof *list);
-    for (size_t i = 0; !layout_interface_is_general(interface) && i < names->helds; i++) {
-        if (type_go_implements(names->held[i], interface))
+    list = xmalloc((reach->helds + 1) * sizeof *list);
+    for (size_t i = 0; !layout_interface_is_general(interface) && i < reach->helds; i++) {
+        if (type_go_implements(reach->held[i], interface))
             list[count++] = i;
     }
     list[count] = SIZE_MAX;
-    map_put(&names->holders, (uintptr_t)interface, list);
+    map_put(&reach->holders, (uintptr_t)interface, list);
     return list;
 }
 
 /* ---- entries ---- */
 
-static const char *const rare_terms[] = {"ballot", "view", "round", "generation", "era", NULL};
 static const char *const content_words[] = {"command", "cmd", "data", "payload", "content", "value", "op", "msg", NULL};
 
 enum entry_meaning layout_entry_meaning(const char *name)
 {
-    char simple[LAYOUT_NAME];
+    char simple[SIMPLE_NAME];
     name_simplify(name, simple);
     if (strstr(simple, "snap") || strstr(simple, "prev"))
         return ENTRY_OTHER;
-    if (strstr(simple, "term") || strstr(simple, "epoch") || text_is_any(simple, rare_terms))
+    if (name_suggests(name, MEANS_ENTRY_TERM))
         return ENTRY_TERM;
-    if (strstr(simple, "index") || strstr(simple, "idx"))
+    if (name_suggests(name, MEANS_ENTRY_INDEX))
         return ENTRY_INDEX;
     const bool is_command = text_starts_any(simple, content_words) || text_ends_any(simple, content_words);
     return is_command || text_is(simple, "key") || text_is(simple, "val") ? ENTRY_COMMAND : ENTRY_OTHER;
 }
 
 /* Protocol buffers keep a number behind a pointer. */
-static const char *entry_number(struct type *entry, const char *word, const char *other_word, size_t skipped)
+static const char *entry_number(struct type *entry, enum meaning m, size_t skipped)
 {
-    for (size_t i = 0; entry->kind == TYPE_STRUCT && i < entry->fields; i++) {
-        const struct type_field *f = &entry->field[i];
-        const bool is_named =
-            is_number(pointed(f->type)) && (strcasestr(f->name, word) || strcasestr(f->name, other_word));
-        if (is_named && !strcasestr(f->name, "snap") && !strcasestr(f->name, "prev") && !skipped--)
-            return f->name;
+    for (enum grade grade = GRADE_USUAL; entry->kind == TYPE_STRUCT && grade < GRADE_NEVER; grade++) {
+        for (size_t i = 0; i < entry->fields; i++) {
+            const struct type_field *f = &entry->field[i];
+            if (name_grade(f->name, m) == grade && is_number(pointed(f->type)) && !skipped--)
+                return f->name;
+        }
     }
     return NULL;
 }
 
 static const char *entry_term(const char *own_term, struct type *entry)
 {
-    const char *name = entry_number(entry, "term", "epoch", 0);
-    for (size_t i = 0; !name && entry->kind == TYPE_STRUCT && i < entry->fields; i++) {
+    const char *name = entry_number(entry, MEANS_ENTRY_TERM, 0);
+    for (size_t i = 0; !name && own_term && entry->kind == TYPE_STRUCT && i < entry->fields; i++) {
         const struct type_field *f = &entry->field[i];
-        bool is_named = own_term && !strcasecmp(f->name, own_term);
-        for (size_t k = 0; rare_terms[k]; k++)
-            is_named |= !strcasecmp(f->name, rare_terms[k]);
-        name = is_named && is_number(f->type) ? f->name : NULL;
+        name = !strcasecmp(f->name, own_term) && is_number(f->type) ? f->name : NULL;
     }
     return name;
 }
@@ -298,16 +210,16 @@ static const struct type_field *entry_part(const char *own_term, struct type *en
 }
 
 /* The struct of a collection's elements; NULL if they have no term. */
-static struct type *entry_of(struct layout_names *names, struct type *collection)
+static struct type *entry_of(struct layout_reach *reach, struct type *collection)
 {
     struct type *entry = pointed(collection->element);
     if (entry->kind == TYPE_INTERFACE) {
-        const size_t *i = holders_list(names, entry);
-        while (*i != SIZE_MAX && !entry_term(names->term, names->held[*i]))
+        const size_t *i = holders_list(reach, entry);
+        while (*i != SIZE_MAX && !entry_term(reach->term, reach->held[*i]))
             i++;
-        return *i != SIZE_MAX ? names->held[*i] : NULL;
+        return *i != SIZE_MAX ? reach->held[*i] : NULL;
     }
-    return entry_term(names->term, entry) || entry_part(names->term, entry) ? entry : NULL;
+    return entry_term(reach->term, entry) || entry_part(reach->term, entry) ? entry : NULL;
 }
 
 static const char *entry_content(struct type *entry)
@@ -369,14 +281,14 @@ static void entry_describe(struct layout *l, const struct layout_field *log)
     const struct type_field *part = log ? entry_part(l->own_term, log->entry) : NULL;
     struct type *entry = part ? pointed(part->type) : log ? log->entry : &type_opaque;
     for (size_t i = 0; i < LAYOUT_INDEXES; i++)
-        l->entry_index[i] = entry_path_keep(l, i, part, entry_number(entry, "index", "idx", i));
+        l->entry_index[i] = entry_path_keep(l, i, part, entry_number(entry, MEANS_ENTRY_INDEX, i));
     l->entry_term = entry_path_keep(l, LAYOUT_INDEXES, part, entry_term(l->own_term, entry));
     l->entry_content = entry_path_keep(l, LAYOUT_INDEXES + 1, part, comparable_content(entry));
 }
 
 /* ---- fields ---- */
 
-static bool kind_find(struct layout_names *names, struct layout_field *f)
+static bool kind_find(struct layout_reach *reach, struct layout_field *f)
 {
     struct type *t = f->type, *target = pointed(t);
     const bool is_collection = t->kind == TYPE_SEQUENCE || (t->kind == TYPE_MAP && is_number(t->key));
@@ -390,7 +302,7 @@ static bool kind_find(struct layout_names *names, struct layout_field *f)
         f->kind = FIELD_LOCK;
     else if (is_number(target) || is_text(target) || (t->kind == TYPE_VARIANT && !strncasecmp(t->name, "option", 6)))
         f->kind = FIELD_OPTIONAL;
-    else if (is_collection && (f->entry = entry_of(names, t)) != NULL)
+    else if (is_collection && (f->entry = entry_of(reach, t)) != NULL)
         f->kind = t->kind == TYPE_MAP ? FIELD_ENTRY_MAP : FIELD_ENTRIES;
     else if (t->kind == TYPE_POINTER && target->kind == TYPE_STRUCT)
         f->kind = FIELD_OBJECT;
@@ -406,7 +318,7 @@ struct nesting {
     const struct nesting *outer;
     struct type *type;
     char path[LAYOUT_PATH];
-    char name[LAYOUT_NAME];
+    char name[SIMPLE_NAME];
     unsigned depth, levels, interfaces, leaps;
     bool is_indirect, is_remote, is_foreign;
     bool has_entries;
@@ -417,14 +329,16 @@ struct nesting {
 
 struct walk {
     struct layout *layout;
-    struct layout_names *names;
+    struct layout_reach *reach;
     bool has_unstable;
     size_t fields_seen;
 };
 
-static unsigned cost_of(struct layout_names *names, enum meaning m, const struct nesting *in, const char *name)
+/* A name inside a struct is tried with that struct's name in front too, so that `snapshot.index` is found like
+ * `snapshotIndex`. */
+static unsigned cost_of(enum meaning m, const struct nesting *in, const char *name)
 {
-    char whole[2 * LAYOUT_NAME];
+    char whole[2 * SIMPLE_NAME];
     snprintf(whole, sizeof whole, "%s%s", in->name, name);
     const bool is_of_entry = m >= MEANS_BASE && m <= MEANS_LAST_TERM;
     const bool is_own = is_of_entry || m == MEANS_VOTE || !in->is_foreign;
@@ -435,10 +349,11 @@ static unsigned cost_of(struct layout_names *names, enum meaning m, const struct
     const bool is_of_log = is_of_entry || m == MEANS_COMMIT || m == MEANS_LOG || m == MEANS_LOG_MAP;
     if ((in->is_indirect && (m == MEANS_STOPPED || m == MEANS_RUNNING)) || (is_of_log && in->is_configuration))
         return 0;
-    if ((is_own && matches(names, &names->usual[m], name)) || (*in->name && matches(names, &names->usual[m], whole)))
+    if ((is_own && name_is_usual(name, m)) || (*in->name && name_is_usual(whole, m)))
         return cost;
+    const bool is_suggested = name_suggests(m == MEANS_LOG ? whole : name, m);
     const bool needs_usual = in->interfaces && (m == MEANS_TERM || m == MEANS_VOTE); /* It may hold anything. */
-    return is_own && !needs_usual && matches(names, &names->rare[m], m == MEANS_LOG ? whole : name) ? cost + RARE_COST
+    return is_own && !needs_usual && is_suggested ? cost + RARE_COST
                                                                                                     : 0;
 }
 
@@ -481,25 +396,25 @@ static bool is_wrapped(const struct nesting *in, const char *name)
 }
 
 /* `cur Term` and `st NodeState` say what they are by their types. */
-static void type_costs_add(struct layout_names *names, const struct nesting *in, struct layout_field *field)
+static void type_costs_add(const struct nesting *in, struct layout_field *field)
 {
     static const enum meaning typed[] = {MEANS_TERM, MEANS_ROLE};
     const char *dot = strrchr(field->type->name, '.');
-    char name[LAYOUT_NAME];
+    char name[SIMPLE_NAME];
     if (!dot || in->is_foreign || in->is_transport || has_meaning(field))
         return;
     name_simplify(dot + 1, name);
     for (size_t i = 0; i < sizeof typed / sizeof *typed; i++) {
-        if ((meanings[typed[i]].kinds >> field->kind & 1) && matches(names, &names->usual[typed[i]], name))
+        if ((kinds[typed[i]] >> field->kind & 1) && name_is_usual(name, typed[i]))
             field->cost[typed[i]] = 1 + DEPTH_COST * in->depth + TYPE_COST;
     }
 }
 
-static bool has_entries(struct layout_names *names, struct type *t)
+static bool has_entries(struct layout_reach *reach, struct type *t)
 {
     for (size_t i = 0; i < t->fields; i++) {
         struct type *list = type_ready(t->field[i].type);
-        if (list->kind == TYPE_SEQUENCE && entry_of(names, list))
+        if (list->kind == TYPE_SEQUENCE && entry_of(reach, list))
             return true;
     }
     return false;
@@ -518,7 +433,7 @@ static bool held_value_open(struct layout_field *field, bool may_be_unset)
 static void field_add(struct walk *w, const struct nesting *in, const struct type_field *f)
 {
     struct layout_field field = {.type = type_ready(f->type), .is_remote = in->is_remote};
-    char own[LAYOUT_NAME];
+    char own[SIMPLE_NAME];
     name_simplify(f->name, own);
     w->layout->has_channel |= !in->is_remote && text_starts(field.type->name, "chan ");
     if (!*own || f->bits || f->name[expr_name_length(f->name)] || text_starts(field.type->name, "time.") ||
@@ -528,10 +443,10 @@ static void field_add(struct walk *w, const struct nesting *in, const struct typ
     const struct nesting *named_in = is_wrapped(in, own) ? in->named_in : in;
     const char *name = named_in == in ? own : in->name;
     const bool may_hold_value =
-        text_is(in->type->name, "atomic.Value") || (!in->depth && matches(w->names, &w->names->usual[MEANS_ID], own));
-    const bool is_held = w->names->reaches_far && field.type->kind == TYPE_INTERFACE && may_hold_value;
-    if (is_held ? !held_value_open(&field, cost_of(w->names, MEANS_VOTE, named_in, name))
-                : !kind_find(w->names, &field))
+        text_is(in->type->name, "atomic.Value") || (!in->depth && name_is_usual(own, MEANS_ID));
+    const bool is_held = w->reach->reaches_far && field.type->kind == TYPE_INTERFACE && may_hold_value;
+    if (is_held ? !held_value_open(&field, cost_of(MEANS_VOTE, named_in, name))
+                : !kind_find(w->reach, &field))
         return;
     const bool points_to_atomic = field.kind == FIELD_OPTIONAL && field.type->kind == TYPE_POINTER &&
                                   pointed(field.type)->kind == TYPE_STRUCT && is_number(pointed(field.type));
@@ -541,13 +456,15 @@ static void field_add(struct walk *w, const struct nesting *in, const struct typ
     }
 
     for (int m = 0; m < MEANINGS; m++)
-        field.cost[m] = meanings[m].kinds >> field.kind & 1 ? cost_of(w->names, m, named_in, name) : 0;
-    type_costs_add(w->names, in, &field);
-    if (w->names->term && !in->depth) {
+        field.cost[m] = kinds[m] >> field.kind & 1 ? cost_of(m, named_in, name) : 0;
+    if (field.kind == FIELD_BOOL && !field.cost[MEANS_ROLE] && cost_of(MEANS_LEADS, named_in, name))
+        field.cost[MEANS_ROLE] = cost_of(MEANS_LEADS, named_in, name) + RARE_COST;
+    type_costs_add(in, &field);
+    if (w->reach->term && !in->depth) {
         const enum meaning m = field.kind == FIELD_ENTRIES ? MEANS_LOG : MEANS_TERM;
-        const bool is_shared = field.kind == FIELD_NUMBER && ends_with(f->name, w->names->term);
+        const bool is_shared = field.kind == FIELD_NUMBER && ends_with(f->name, w->reach->term);
         if (!field.cost[m] && (is_shared || m == MEANS_LOG))
-            field.cost[m] = TYPE_COST + (m == MEANS_TERM && strcasecmp(f->name, w->names->term) != 0);
+            field.cost[m] = TYPE_COST + (m == MEANS_TERM && strcasecmp(f->name, w->reach->term) != 0);
     }
     field.is_indirect = in->is_indirect || field.type->kind == TYPE_POINTER;
     const bool may_be_base = field.kind == FIELD_NUMBER && in->has_entries;
@@ -567,10 +484,10 @@ static bool inherits_methods(struct type *t, struct type *interface)
     return false;
 }
 
-static bool may_hold_leader(struct layout_names *names, struct type *interface)
+static bool may_hold_leader(struct layout_reach *reach, struct type *interface)
 {
-    for (const size_t *i = holders_list(names, interface); *i != SIZE_MAX; i++) {
-        struct type *t = names->held[*i];
+    for (const size_t *i = holders_list(reach, interface); *i != SIZE_MAX; i++) {
+        struct type *t = reach->held[*i];
         if (strcasestr(t->name, "leader") && !inherits_methods(t, interface))
             return true;
     }
@@ -583,15 +500,15 @@ static void dynamic_role_add(struct walk *w, const struct nesting *in, const str
     static const char *const handlers[] = {"step", "tick", "state", "role", "handle", "loop", "run", NULL};
     struct layout_field field = {.type = type_ready(f->type), .kind = FIELD_TEXT, .is_remote = true};
     const bool is_interface = field.type->kind == TYPE_INTERFACE && field.type->has_methods;
-    char name[LAYOUT_NAME];
+    char name[SIMPLE_NAME];
     if (in->is_foreign || in->is_transport || (!is_interface && !is_function(field.type)))
         return;
 
     name_simplify(f->name, name);
     const unsigned cost = 1 + DEPTH_COST * in->depth + REMOTE_COST;
-    if (is_interface && may_hold_leader(w->names, field.type))
+    if (is_interface && may_hold_leader(w->reach, field.type))
         field.cost[MEANS_ROLE] = cost;
-    else if (is_interface ? cost_of(w->names, MEANS_ROLE, in, name) != 0 : text_starts_any(name, handlers))
+    else if (is_interface ? cost_of(MEANS_ROLE, in, name) != 0 : text_starts_any(name, handlers))
         field.cost[MEANS_ROLE] = cost + TYPE_COST;
     if (has_meaning(&field) && path_join(in->path, f->name, field.path) && path_enclose(field.path, "type(", ")"))
         field_keep(w->layout, &field);
@@ -611,26 +528,26 @@ static void inner_add(struct walk *w, struct nesting *next, struct type *inner)
     const bool is_number_itself = is_number(inner) || unwrapped(inner)->kind == TYPE_BOOL;
     next->type = inner;
     if (inner->kind == TYPE_STRUCT && !is_number_itself && !is_of_library(inner) && !is_on_path(next->outer, inner)) {
-        next->has_entries = next->is_remote && !next->is_transport && has_entries(w->names, inner);
+        next->has_entries = next->is_remote && !next->is_transport && has_entries(w->reach, inner);
         struct_add(w, next);
     }
 }
 
-static bool names_a_value(struct layout_names *names, const struct nesting *in, const char *name)
+static bool names_a_value(const struct nesting *in, const char *name)
 {
     for (int m = 0; m < MEANS_BASE_TERM; m++) {
-        if (matches(names, &names->usual[m], name))
+        if (name_is_usual(name, m))
             return !in->is_foreign;
     }
-    return matches(names, &names->usual[MEANS_LAST], name) || matches(names, &names->usual[MEANS_LAST_TERM], name);
+    return name_is_usual(name, MEANS_LAST) || name_is_usual(name, MEANS_LAST_TERM);
 }
 
 static void part_add(struct walk *w, const struct nesting *in, const struct type_field *f)
 {
-    struct layout_names *names = w->names;
+    struct layout_reach *reach = w->reach;
     struct type *t = type_ready(f->type);
     struct nesting next = *in;
-    char name[LAYOUT_NAME];
+    char name[SIMPLE_NAME];
     name_simplify(f->name, name);
     next.outer = in;
     next.levels++;
@@ -640,19 +557,19 @@ static void part_add(struct walk *w, const struct nesting *in, const struct type
             text_copy(name, next.name, sizeof next.name);
             next.named_in = in;
             next.is_configuration |= text_starts(name, "configs") || text_starts(name, "configuration");
-            next.is_foreign |= (!f->is_embedded || t->kind != TYPE_STRUCT) && matches(names, &names->foreign, name);
+            next.is_foreign |= (!f->is_embedded || t->kind != TYPE_STRUCT) && name_suggests(name, MEANS_FOREIGN);
         }
     }
     if (next.depth > DEPTH_MOST || next.levels > LEVELS_MOST || !path_join(in->path, f->name, next.path))
         return;
 
     w->has_unstable |= text_is(name, "unstable") && pointed(t)->kind == TYPE_STRUCT;
-    const bool is_outside = names->reaches_far && matches(names, &names->outside, name);
+    const bool is_outside = reach->reaches_far && name_suggests(name, MEANS_OUTSIDE);
     next.is_transport = is_outside && !in->depth && text_starts(name, "transport");
-    const bool is_base = f->is_embedded && (!names->reaches_far || !t->address); /* `pipe *pipe` looks embedded too. */
-    const bool is_named_part = matches(names, &names->inner, name) && !is_outside;
-    const bool is_part = is_base || is_named_part || is_wrapped(in, name) || names_a_value(names, in, name);
-    const bool may_be_part = names->reaches_far && !next.is_foreign && (!is_outside || next.is_transport);
+    const bool is_base = f->is_embedded && (!reach->reaches_far || !t->address); /* `pipe *pipe` looks embedded too. */
+    const bool is_named_part = name_suggests(name, MEANS_PART) && !is_outside;
+    const bool is_part = is_base || is_named_part || is_wrapped(in, name) || names_a_value(in, name);
+    const bool may_be_part = reach->reaches_far && !next.is_foreign && (!is_outside || next.is_transport);
     next.is_indirect |= t->kind != TYPE_STRUCT;
     const bool is_leap = t->kind == TYPE_INTERFACE || (t->kind == TYPE_POINTER && !is_part);
     next.is_remote |= is_leap;
@@ -665,8 +582,8 @@ static void part_add(struct walk *w, const struct nesting *in, const struct type
     }
     if (!may_be_part || ++next.interfaces > INTERFACES_MOST)
         return;
-    for (const size_t *i = holders_list(names, t); *i != SIZE_MAX; i++)
-        inner_add(w, &next, names->held[*i]);
+    for (const size_t *i = holders_list(reach, t); *i != SIZE_MAX; i++)
+        inner_add(w, &next, reach->held[*i]);
 }
 
 static void struct_add(struct walk *w, const struct nesting *in)
@@ -675,41 +592,11 @@ static void struct_add(struct walk *w, const struct nesting *in)
     w->fields_seen += t->fields;
     for (size_t i = 0; i < t->fields; i++) {
         field_add(w, in, &t->field[i]);
-        if (w->names->reaches_far)
+        if (w->reach->reaches_far)
             dynamic_role_add(w, in, &t->field[i]);
     }
     for (size_t i = 0; !in->is_transport && i < t->fields; i++)
         part_add(w, in, &t->field[i]);
-}
-
-static size_t path_depth(const char *path)
-{
-    size_t depth = 0;
-    for (; *path; path++)
-        depth += *path == '.';
-    return depth;
-}
-
-static bool is_before(const struct layout_field *a, const struct layout_field *b, enum meaning m)
-{
-    if (a->cost[m] != b->cost[m])
-        return a->cost[m] < b->cost[m];
-    return path_depth(a->path) != path_depth(b->path) ? path_depth(a->path) < path_depth(b->path) : a < b;
-}
-
-const struct layout_field *layout_next(const struct layout *l, enum meaning m, const struct layout_field *previous)
-{
-    const struct layout_field *best = NULL;
-    for (const struct layout_field *f = l->field; f < l->field + l->fields; f++) {
-        if (f->cost[m] && (!previous || is_before(previous, f, m)) && (!best || is_before(f, best, m)))
-            best = f;
-    }
-    return best;
-}
-
-const struct layout_field *layout_find(const struct layout *l, enum meaning m)
-{
-    return layout_next(l, m, NULL);
 }
 
 /* Messages and saved states have a term and a vote too, but few of the other parts. */
@@ -737,14 +624,14 @@ unsigned layout_settle(struct layout *l)
     return layout_find(l, MEANS_TERM) && decides && parts >= parts_least ? score + (is_shared ? FULL_SCORE : 0) : 0;
 }
 
-unsigned layout_read(struct layout *l, struct layout_names *names, struct type *t)
+unsigned layout_read(struct layout *l, struct layout_reach *reach, struct type *t)
 {
-    struct walk w = {l, .names = names};
+    struct walk w = {l, .reach = reach};
     l->type = type_ready(t);
     l->fields = 0;
     l->has_channel = false;
-    l->is_unnamed = names->term != NULL;
-    text_copy(names->term ? names->term : "", l->own_term, sizeof l->own_term);
+    l->is_unnamed = reach->term != NULL;
+    text_copy(reach->term ? reach->term : "", l->own_term, sizeof l->own_term);
     if (l->type->kind != TYPE_STRUCT)
         return 0;
     struct_add(&w, &(struct nesting){.type = l->type, .path = LAYOUT_NODE});
@@ -765,7 +652,7 @@ bool layout_is_message(const struct layout *l)
                                           "status", "info",    "stats",   "event", NULL};
     const struct layout_field *lock = layout_find(l, MEANS_LOCK);
     uint64_t offset;
-    char name[LAYOUT_NAME];
+    char name[SIMPLE_NAME];
     if (type_field_find(l->type, "sizeCache", &offset) || type_field_find(l->type, "XXX_unrecognized", &offset))
         return true;
     if (l->has_channel || (lock && !lock->is_remote))

@@ -4,7 +4,7 @@
 
 #include "cause/decision.h"
 #include "cause/rule_question.h"
-#include "probe/layout.h"
+#include "meaning/names.h"
 #include "source/syntax.h"
 #include "util/text.h"
 #include "why/not.h"
@@ -161,20 +161,17 @@ static uint32_t named_write_find(struct why_graph *g, const struct fact_anchor *
                                  enum anchor_field field)
 {
     static const enum meaning meanings[ANCHOR_FIELDS] = {MEANS_TERM, MEANS_VOTE, MEANS_ROLE, MEANS_COMMIT};
-    struct layout_names names;
     char name[FIELD_NAME];
     uint32_t op = f->kind == RAFT_FACT_RECEIVED ? op_last_before(g->graph, f->at.sequence) : f->moment.next;
-    layout_names_init(&names);
     for (; op && op < g->graph->ops; op = f->kind == RAFT_FACT_RECEIVED ? op + 1 : op - 1) {
         const struct op *o = &g->graph->op[op];
         if (!op_changes_state(g->graph, op) || o->value == o->other || !has_wrong_value(o, b, field))
             continue;
         const bool is_field = anchors_node_of(g, op) == f->node && namer_location(g->namer, op, name, sizeof name) &&
-                              layout_name_is_usual(&names, field_member(name), meanings[field]);
+                              name_is_usual(field_member(name), meanings[field]);
         if (is_field && (field != ANCHOR_ROLE || writes_leader(g, op)))
             break;
     }
-    layout_names_fini(&names);
     const uint64_t distance =
         op < g->graph->ops ? (uint64_t)llabs((long long)(g->graph->op[op].event - f->at.sequence)) : UINT64_MAX;
     /* A commit index passes a value once. The same vote or role may be that of another term. */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "probe/layout.h"
+#include "meaning/names.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "why/not.h"
@@ -81,30 +81,20 @@ static uint32_t sampled_access(const struct omission *o, enum anchor_field field
     return op;
 }
 
-struct name_search {
-    const struct raft_field *field;
-    struct layout_names names;
-};
-
-static bool name_suggests(void *context, const char *name)
+static bool names_field(void *context, const char *name)
 {
-    struct name_search *s = context;
-    if (s->field->meaning == MEANINGS)
-        return strcasestr(field_member(name), s->field->name) != NULL;
+    const struct raft_field *field = context;
+    if (field->meaning == MEANINGS)
+        return strcasestr(field_member(name), field->name) != NULL;
     if (!strcasecmp(field_member(name), "type"))
         return false; /* Every message has one. */
-    return layout_name_suggests(&s->names, field_member(name), s->field->meaning);
+    return name_suggests(field_member(name), field->meaning);
 }
 
 /* The name is only a hint, so the title will have the program's name and value. */
 static uint32_t named_access(const struct omission *o, const struct raft_field *field)
 {
-    struct name_search s = {.field = field};
-    layout_names_init(&s.names);
-    const uint32_t access = not_field_find(o, name_suggests, &s, NULL);
-    layout_names_fini(&s.names);
-
-    return access;
+    return not_field_find(o, names_field, (void *)field, NULL);
 }
 
 /* A file shows a change only later. */

@@ -110,7 +110,7 @@ static void reply_fill(const struct generic *g, const struct generic_message *m,
 {
     const struct generic_message *request = m->pair;
     const bool is_snapshot = request->type == RAFT_INSTALL_SNAPSHOT;
-    const bool is_part = is_snapshot && request->has & ~request->is_set & BIT(DONE);
+    const bool is_part = is_snapshot && request->has & ~request->is_set & SAYS(DONE);
     out->success = m->is_success;
     out->asked = (uint64_t)request->term;
     /* The rules would take a follower's lower term for a mistake, but it may only have been filled in early. */

@@ -2,73 +2,18 @@
 #include "protocol/generic_parts.h"
 
 #include <ctype.h>
-#include <pthread.h>
-#include <regex.h>
 #include <stdlib.h>
 
 #include "util/alloc.h"
 #include "util/text.h"
 
 #define NUMBER_MOST 1e15 /* Sums of indexes cannot overflow, and a double is exact. */
-#define NAME_MOST 64
-#define INDEX "(index|idx|ind|id|len|length)"
-#define PREV "(leader)?(prev|previous|pre|prefix)(log)?(entry)?"
-#define SNAPSHOT "(lastincluded?|(last)?snapshot(last)?)"
-#define ID "(node|server)?(id|name|addr|address|port|url)?"
-#define WHOLE(pattern) "^(" pattern ")$"
-
-/* Names are compared in lower case, and with their letters only. */
-static const char *const spellings[MEANINGS] = {
-    [MEANS_TERM] =
-        WHOLE("(current|curr?|leaders?|candidates?|election|sender|follower|voter|my|reply)?term(number|num|no|id)?"),
-    [MEANS_PREV_INDEX] = WHOLE(PREV INDEX),
-    [MEANS_PREV_TERM] = WHOLE(PREV "term"),
-    [MEANS_LAST_INDEX] = WHOLE("(candidate)?(last(log)?(entry)?" INDEX "|log(len|length))"),
-    [MEANS_LAST_TERM] = WHOLE("(candidate)?(last(log)?(entry)?|log)term"),
-    [MEANS_SNAPSHOT_INDEX] = WHOLE(SNAPSHOT INDEX),
-    [MEANS_SNAPSHOT_TERM] = WHOLE(SNAPSHOT "term"),
-    [MEANS_COMMIT] = WHOLE("(leaders?)?(last)?commit(t?ed)?" INDEX "?"),
-    [MEANS_MATCH] = WHOLE("(match(ed)?|ack(ed)?)" INDEX "?"),
-    [MEANS_INDEX] = WHOLE("(log|entry)?(index|idx)"),
-    [MEANS_GRANTED] = WHOLE("(is)?(vote)?grant(ed)?|grantvote"),
-    [MEANS_SUCCESS] = WHOLE("(is)?(success(ful)?|succeed(ed)?|ok|accept(ed)?)"),
-    [MEANS_PRE_VOTE] = WHOLE("(is)?prevote"),
-    [MEANS_DONE] = WHOLE("done"),
-    [MEANS_OUTCOME] = WHOLE("voted?|result|status|response|ack"),
-    [MEANS_CANDIDATE] = WHOLE("candidate" ID),
-    [MEANS_LEADER] = WHOLE("leader" ID),
-    [MEANS_SENDER] = WHOLE("(sender|source|src|from)" ID),
-    [MEANS_RECEIVER] = WHOLE("(receiver|target|destination|dest|dst|to)" ID),
-    [MEANS_CALL] = WHOLE("(request|req|rpc|msg|message|correlation)?id|seq"),
-    [MEANS_GROUP] = WHOLE("(raft)?(group|shard|partition|region)(id|name)?"),
-    [MEANS_TAG] = WHOLE("(msg|message|rpc|request)?(type|kind|method|name)|rpc|action|event|cmd|op"),
-    [MEANS_ENTRIES] = WHOLE("(log|new)?(entries|entry|entrys)(list)?|logs?|suffix"),
-    [MEANS_LOCAL] = "commit|applied|time|created|^acks?$", /* parts of an entry that each node may set itself */
-    [MEANS_WORD_VOTE] = "vote",
-    [MEANS_WORD_PRE_VOTE] = "pre(request)?vote",
-    [MEANS_WORD_APPEND] = "append|heartbeat",
-    [MEANS_WORD_SNAPSHOT] = "snapshot",
-    [MEANS_WORD_REQUEST] = "req",
-    [MEANS_WORD_REPLY] = "reply|resp|result|(res|ack)$",
-};
-
-#define WORDS (~(BIT(WORD_VOTE) - 1))
-#define VERDICTS (BIT(GRANTED) | BIT(SUCCESS) | BIT(OUTCOME))
-
-static regex_t compiled[MEANINGS];
-
-static void spellings_compile(void)
-{
-    for (size_t i = 0; i < MEANINGS; i++) {
-        if (regcomp(&compiled[i], spellings[i], REG_EXTENDED | REG_NOSUB))
-            out_of_memory(0);
-    }
-}
+#define WORDS (~(SAYS(WORD_VOTE) - 1))
+#define VERDICTS (SAYS(GRANTED) | SAYS(SUCCESS) | SAYS(OUTCOME))
 
 static uint32_t meanings_of(struct generic *g, const char *name)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    char letters[NAME_MOST] = "";
+    char letters[SIMPLE_NAME] = "";
     for (size_t length = 0; *name && length + 1 < sizeof letters; name++) {
         if (isalpha((unsigned char)*name))
             letters[length++] = (char)tolower(*name);
@@ -76,17 +21,16 @@ static uint32_t meanings_of(struct generic *g, const char *name)
     uint32_t *known = map_get(&g->meanings, map_text_key(letters));
     if (known)
         return *known;
-    pthread_once(&once, spellings_compile);
     known = xcalloc(1, sizeof *known);
-    for (size_t i = 0; i < MEANINGS; i++)
-        *known |= (uint32_t)!regexec(&compiled[i], letters, 0, NULL, 0) << i;
+    for (size_t i = 0; i < SAYINGS; i++)
+        *known |= (uint32_t)(name_says(letters, UINT32_C(1) << i) == GRADE_USUAL) << i;
     map_put(&g->meanings, map_text_key(letters), known);
     return *known;
 }
 
 bool generic_is_rpc_name(struct generic *g, const char *name)
 {
-    return meanings_of(g, name) & (BIT(WORD_VOTE) | BIT(WORD_APPEND));
+    return meanings_of(g, name) & (SAYS(WORD_VOTE) | SAYS(WORD_APPEND));
 }
 
 /* ---- fields ---- */
@@ -102,21 +46,21 @@ static bool number_read(const json_t *value, int64_t *out)
     return is_number;
 }
 
-static bool value_read(enum meaning meaning, json_t *value, int64_t *out)
+static bool value_read(enum saying meaning, json_t *value, int64_t *out)
 {
-    if (meaning < MEANS_GRANTED) {
+    if (meaning < SAYS_GRANTED) {
         *out = 0;
-        return number_read(value, out) || (json_is_null(value) && meaning != MEANS_TERM);
+        return number_read(value, out) || (json_is_null(value) && meaning != SAYS_TERM);
     }
-    if (meaning < MEANS_CANDIDATE) {
+    if (meaning < SAYS_CANDIDATE) {
         *out = json_is_true(value);
-        return json_is_boolean(value) || (meaning != MEANS_OUTCOME && number_read(value, out) && (uint64_t)*out <= 1);
+        return json_is_boolean(value) || (meaning != SAYS_OUTCOME && number_read(value, out) && (uint64_t)*out <= 1);
     }
     struct buffer flat = {0};
     tree_flatten(value, &flat);
     *out = flat.length ? (int64_t)map_key(flat.data, flat.length) : 0;
     free(flat.data);
-    return (meaning != MEANS_TAG && meaning != MEANS_RECEIVER) || !json_is_object(value);
+    return (meaning != SAYS_TAG && meaning != SAYS_RECEIVER) || !json_is_object(value);
 }
 
 /* An entry that cannot be read has term 0. */
@@ -127,9 +71,9 @@ static void entry_add(struct generic *g, struct generic_message *m, json_t *item
     json_t *rest = json_object();
     for (void *i = json_object_iter(tree); i; i = json_object_iter_next(tree, i)) {
         const uint32_t means = meanings_of(g, json_object_iter_key(i));
-        if (means & (BIT(TERM) | BIT(LAST_TERM) | BIT(INDEX)))
-            number_read(json_object_iter_value(i), means & BIT(INDEX) ? &head.index : &head.term);
-        else if (!(means & BIT(LOCAL)))
+        if (means & (SAYS(TERM) | SAYS(LAST_TERM) | SAYS(INDEX)))
+            number_read(json_object_iter_value(i), means & SAYS(INDEX) ? &head.index : &head.term);
+        else if (!(means & SAYS(LOCAL)))
             json_object_set(rest, json_object_iter_key(i), json_object_iter_value(i));
     }
     struct buffer content = {0};
@@ -159,8 +103,8 @@ static void entries_add(struct generic *g, struct generic_message *m, json_t *va
         entry_add(g, m, json_array_get(list, i));
     if (!json_is_array(list) && !tree_is_zero(list))
         entry_add(g, m, list);
-    m->has |= BIT(ENTRIES);
-    m->is_set |= m->entries ? BIT(ENTRIES) : 0;
+    m->has |= SAYS(ENTRIES);
+    m->is_set |= m->entries ? SAYS(ENTRIES) : 0;
     json_decref(quoted);
 }
 
@@ -174,15 +118,15 @@ static void words_add(struct generic *g, struct generic_message *m, const char *
 static bool field_add(struct generic *g, struct generic_message *m, const char *name, json_t *value)
 {
     const uint32_t means = meanings_of(g, name);
-    if (means & BIT(ENTRIES)) {
+    if (means & SAYS(ENTRIES)) {
         entries_add(g, m, value);
         return true;
     }
-    for (enum meaning i = 0; i < MEANS_ENTRIES; i++) {
+    for (enum saying i = 0; i < SAYS_ENTRIES; i++) {
         int64_t number;
         if (!(means >> i & 1) || !value_read(i, value, &number))
             continue;
-        if (i == MEANS_TAG) {
+        if (i == SAYS_TAG) {
             m->form += (uint64_t)number;
             words_add(g, m, json_string_value(value) ?: "");
         }
@@ -193,7 +137,7 @@ static bool field_add(struct generic *g, struct generic_message *m, const char *
         m->has |= UINT32_C(1) << i;
         return true;
     }
-    m->is_damaged |= means & (BIT(PREV_INDEX) | BIT(PREV_TERM) | BIT(SUCCESS)) && json_string_length(value);
+    m->is_damaged |= means & (SAYS(PREV_INDEX) | SAYS(PREV_TERM) | SAYS(SUCCESS)) && json_string_length(value);
     m->flags += json_is_true(value) ? map_text_key(name) : 0;
     return false;
 }
@@ -204,9 +148,9 @@ static void tuple_read(struct generic_message *m, const json_t *tuple)
     size_t booleans = 0;
     for (size_t i = 0; i < json_array_size(tuple); i++) {
         booleans += json_is_boolean(json_array_get(tuple, i));
-        m->value[MEANS_OUTCOME] |= json_is_true(json_array_get(tuple, i));
+        m->value[SAYS_OUTCOME] |= json_is_true(json_array_get(tuple, i));
     }
-    m->has |= booleans == 1 ? BIT(OUTCOME) : 0;
+    m->has |= booleans == 1 ? SAYS(OUTCOME) : 0;
 }
 
 /* Looks through envelopes. The outermost field of a name counts. */
@@ -218,15 +162,15 @@ static void fields_gather(struct generic *g, struct generic_message *m, const ch
     json_t *tree = tree_unwrap(value);
     json_t *inner = json_object();
     const uint32_t before = m->has;
-    if (json_is_object(tree) && !(m->has & BIT(TERM))) /* An envelope's "ok" only says that the call arrived. */
-        m->has &= ~(BIT(SUCCESS) | BIT(OUTCOME));
+    if (json_is_object(tree) && !(m->has & SAYS(TERM))) /* An envelope's "ok" only says that the call arrived. */
+        m->has &= ~(SAYS(SUCCESS) | SAYS(OUTCOME));
     for (void *i = json_object_iter(tree); i; i = json_object_iter_next(tree, i)) {
         if (!field_add(g, m, json_object_iter_key(i), json_object_iter_value(i)))
             json_object_set(inner, json_object_iter_key(i), json_object_iter_value(i));
     }
     for (void *i = json_object_iter(inner); i; i = json_object_iter_next(inner, i))
         fields_gather(g, m, json_object_iter_key(i), json_object_iter_value(i), depth + 1);
-    for (size_t i = 0; i < json_array_size(tree) && !(m->has & BIT(TERM)); i++)
+    for (size_t i = 0; i < json_array_size(tree) && !(m->has & SAYS(TERM)); i++)
         fields_gather(g, m, "", json_array_get(tree, i), depth + 1);
     if (m->has != before)
         words_add(g, m, name);
@@ -244,8 +188,8 @@ struct generic_message *generic_add(struct generic *g, const struct tree_message
     fields_gather(g, &m, t->label, t->tree, 0);
     if (t->is_answer && !(m.has & VERDICTS))
         tuple_read(&m, json_object_get(t->tree, "result") ?: t->tree);
-    m.term = m.value[MEANS_TERM];
-    if (m.has & (BIT(TERM) | VERDICTS) || t->is_damaged)
+    m.term = m.value[SAYS_TERM];
+    if (m.has & (SAYS(TERM) | VERDICTS) || t->is_damaged)
         return memcpy(ARRAY_ADD(g->message, g->messages), &m, sizeof m);
     free(m.entry);
     return NULL;
@@ -255,41 +199,41 @@ struct generic_message *generic_add(struct generic *g, const struct tree_message
 
 static enum raft_type request_kind(uint32_t has)
 {
-    const bool has_log_end = has & BIT(LAST_INDEX) && has & BIT(LAST_TERM);
-    const bool has_previous = has & (BIT(PREV_INDEX) | BIT(PREV_TERM));
-    if (has & BIT(WORD_SNAPSHOT))
-        return has & BIT(SNAPSHOT_INDEX) ? RAFT_INSTALL_SNAPSHOT : RAFT_OTHER;
-    if (has & BIT(WORD_APPEND))
+    const bool has_log_end = has & SAYS(LAST_INDEX) && has & SAYS(LAST_TERM);
+    const bool has_previous = has & (SAYS(PREV_INDEX) | SAYS(PREV_TERM));
+    if (has & SAYS(WORD_SNAPSHOT))
+        return has & SAYS(SNAPSHOT_INDEX) ? RAFT_INSTALL_SNAPSHOT : RAFT_OTHER;
+    if (has & SAYS(WORD_APPEND))
         return RAFT_APPEND_ENTRIES;
-    if (has & BIT(WORD_VOTE))
-        return has_log_end || has_previous || has & (BIT(CANDIDATE) | BIT(WORD_REQUEST)) ? RAFT_REQUEST_VOTE
+    if (has & SAYS(WORD_VOTE))
+        return has_log_end || has_previous || has & (SAYS(CANDIDATE) | SAYS(WORD_REQUEST)) ? RAFT_REQUEST_VOTE
                                                                                          : RAFT_OTHER;
     if (has_previous)
-        return has & BIT(CANDIDATE) ? RAFT_REQUEST_VOTE : RAFT_APPEND_ENTRIES;
-    if (has & BIT(SNAPSHOT_INDEX))
+        return has & SAYS(CANDIDATE) ? RAFT_REQUEST_VOTE : RAFT_APPEND_ENTRIES;
+    if (has & SAYS(SNAPSHOT_INDEX))
         return RAFT_INSTALL_SNAPSHOT;
-    if (has & (BIT(LEADER) | BIT(ENTRIES) | BIT(COMMIT)))
-        return has & BIT(LEADER) && has & BIT(ENTRIES) ? RAFT_APPEND_ENTRIES : RAFT_OTHER;
-    return has_log_end || has & BIT(CANDIDATE) ? RAFT_REQUEST_VOTE : RAFT_OTHER;
+    if (has & (SAYS(LEADER) | SAYS(ENTRIES) | SAYS(COMMIT)))
+        return has & SAYS(LEADER) && has & SAYS(ENTRIES) ? RAFT_APPEND_ENTRIES : RAFT_OTHER;
+    return has_log_end || has & SAYS(CANDIDATE) ? RAFT_REQUEST_VOTE : RAFT_OTHER;
 }
 
 /* RAFT_OTHER: only its request can tell. */
 static enum raft_type reply_kind(uint32_t has)
 {
-    if (has & BIT(WORD_SNAPSHOT))
+    if (has & SAYS(WORD_SNAPSHOT))
         return RAFT_INSTALL_SNAPSHOT_RESULT;
-    if (has & BIT(WORD_APPEND))
+    if (has & SAYS(WORD_APPEND))
         return RAFT_APPEND_ENTRIES_RESULT;
-    return has & (BIT(WORD_VOTE) | BIT(GRANTED)) ? RAFT_REQUEST_VOTE_RESULT : RAFT_OTHER;
+    return has & (SAYS(WORD_VOTE) | SAYS(GRANTED)) ? RAFT_REQUEST_VOTE_RESULT : RAFT_OTHER;
 }
 
 static void kind_set(struct generic_message *m, uint32_t has)
 {
-    m->is_reply = m->is_answer || has & (VERDICTS | BIT(WORD_REPLY));
+    m->is_reply = m->is_answer || has & (VERDICTS | SAYS(WORD_REPLY));
     m->type = m->is_reply ? reply_kind(has) : m->term > 0 ? request_kind(has) : RAFT_NONE;
     if (m->is_damaged && !m->has)
         m->type = RAFT_OTHER;
-    m->is_pre_vote = m->value[MEANS_PRE_VOTE] || has & BIT(WORD_PRE_VOTE);
+    m->is_pre_vote = m->value[SAYS_PRE_VOTE] || has & SAYS(WORD_PRE_VOTE);
 }
 
 /* One struct may serve all kinds. It then has too many fields, or too few if zeros are omitted. The fields that
@@ -298,11 +242,11 @@ void generic_kinds_find(struct generic *g)
 {
     struct map used = {0};
     EACH_MESSAGE (m, g)
-        map_put(&used, m->form, (void *)((uintptr_t)map_get(&used, m->form) | m->is_set | BIT(TERM)));
+        map_put(&used, m->form, (void *)((uintptr_t)map_get(&used, m->form) | m->is_set | SAYS(TERM)));
     EACH_MESSAGE (m, g) {
-        const bool is_wide = m->has & BIT(ENTRIES) && m->has & (VERDICTS | BIT(CANDIDATE));
+        const bool is_wide = m->has & SAYS(ENTRIES) && m->has & (VERDICTS | SAYS(CANDIDATE));
         kind_set(m, m->has);
-        if (is_wide || (m->type == RAFT_OTHER && !m->is_reply && m->has & BIT(TAG)))
+        if (is_wide || (m->type == RAFT_OTHER && !m->is_reply && m->has & SAYS(TAG)))
             kind_set(m, (uint32_t)(uintptr_t)map_get(&used, m->form) | (m->has & WORDS));
     }
     map_fini(&used);

@@ -29,9 +29,9 @@ static int64_t scale_apply(const struct scale *s, int64_t value, bool is_from_ze
 
 static void position_read(struct generic_message *m)
 {
-    enum meaning index = m->type == RAFT_INSTALL_SNAPSHOT ? MEANS_SNAPSHOT_INDEX : MEANS_PREV_INDEX;
-    if (m->type == RAFT_REQUEST_VOTE && m->has & BIT(LAST_INDEX))
-        index = MEANS_LAST_INDEX;
+    enum saying index = m->type == RAFT_INSTALL_SNAPSHOT ? SAYS_SNAPSHOT_INDEX : SAYS_PREV_INDEX;
+    if (m->type == RAFT_REQUEST_VOTE && m->has & SAYS(LAST_INDEX))
+        index = SAYS_LAST_INDEX;
     m->index = m->value[index];
     m->log_term = MAX(0, m->value[index + 1]);
 }
@@ -52,7 +52,7 @@ static void indexes_count(struct generic *g)
         if (m->type == RAFT_APPEND_ENTRIES) {
             is_from_zero |= m->index < 0 && m->entries;
             end = MAX(end, m->entries ? m->index + (int64_t)m->entries + is_from_zero : 0);
-            scale_see(&commit, m->value[MEANS_COMMIT], end);
+            scale_see(&commit, m->value[SAYS_COMMIT], end);
         } else if (m->type == RAFT_REQUEST_VOTE) {
             scale_see(&last, m->index, end);
         }
@@ -63,8 +63,8 @@ static void indexes_count(struct generic *g)
             m->index = names_empty_log(m) ? 0 : scale_apply(&last, m->index, is_from_zero || last.least < 0);
         else
             m->index = MAX(0, m->index + is_from_zero);
-        if (m->is_set & BIT(COMMIT) || commit.least < 0)
-            m->commit = scale_apply(&commit, m->value[MEANS_COMMIT], is_from_zero);
+        if (m->is_set & SAYS(COMMIT) || commit.least < 0)
+            m->commit = scale_apply(&commit, m->value[SAYS_COMMIT], is_from_zero);
         m->log_term = m->index ? m->log_term : 0;
     }
 }
@@ -195,7 +195,7 @@ void generic_logs_check(struct generic *g)
     indexes_count(g);
     unfilled_find(g);
     EACH_MESSAGE (m, g) {
-        const bool is_strange_snapshot = m->type == RAFT_OTHER && !m->is_reply && m->has & BIT(WORD_SNAPSHOT);
+        const bool is_strange_snapshot = m->type == RAFT_OTHER && !m->is_reply && m->has & SAYS(WORD_SNAPSHOT);
         if (is_strange_snapshot || (is_offer(m) && m->is_damaged))
             m->opaque_end = OPAQUE_ANY_INDEX;
         else if (is_offer(m) && !m->is_bare)
@@ -206,7 +206,7 @@ void generic_logs_check(struct generic *g)
         if (generic_is_request(m))
             l.has[m->type] |= m->has;
     }
-    const uint32_t previous = BIT(PREV_INDEX) | BIT(PREV_TERM), last = BIT(LAST_INDEX) | BIT(LAST_TERM);
+    const uint32_t previous = SAYS(PREV_INDEX) | SAYS(PREV_TERM), last = SAYS(LAST_INDEX) | SAYS(LAST_TERM);
     const uint32_t votes = l.has[RAFT_REQUEST_VOTE], appends = l.has[RAFT_APPEND_ENTRIES];
     const bool are_votes_whole = !votes || (votes & last) == last || (votes & previous) == previous;
     if (appends && (!are_votes_whole || (appends & previous) != previous))

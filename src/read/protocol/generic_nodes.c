@@ -92,8 +92,8 @@ static struct passage *client_of(struct generic_message *m)
 
 static uint64_t sender_id(const struct generic_message *m)
 {
-    const enum meaning own = m->type == RAFT_REQUEST_VOTE ? MEANS_CANDIDATE : MEANS_LEADER;
-    return (uint64_t)m->value[m->has & BIT(SENDER) ? MEANS_SENDER : own];
+    const enum saying own = m->type == RAFT_REQUEST_VOTE ? SAYS_CANDIDATE : SAYS_LEADER;
+    return (uint64_t)m->value[m->has & SAYS(SENDER) ? SAYS_SENDER : own];
 }
 
 /* Returns the value that the key had first. */
@@ -115,7 +115,7 @@ static void shared_find(struct generic *g)
         const struct generic_message *first = first_put(&reached, KEY(from, to, m->type), m);
         const bool is_elsewhere = !text_is(first->server, m->server);
         generic_process(g, to)->is_shared |= is_elsewhere;
-        if ((is_elsewhere && from != to) || first->value[MEANS_GROUP] != m->value[MEANS_GROUP])
+        if ((is_elsewhere && from != to) || first->value[SAYS_GROUP] != m->value[SAYS_GROUP])
             g->doubts |= DOUBT_GROUPS;
     }
     map_fini(&reached);
@@ -146,8 +146,8 @@ static void lives_join(struct generic *g)
     EACH_MESSAGE (m, g) {
         const uint32_t router = generic_process(g, m->sent.at.process)->router;
         const bool has_id = generic_is_request(m) || (m->type && m->is_reply);
-        if (router && has_id && m->has & BIT(SENDER))
-            life_join(g, &firsts, KEY(router, m->value[MEANS_SENDER]), m->sent.at.process);
+        if (router && has_id && m->has & SAYS(SENDER))
+            life_join(g, &firsts, KEY(router, m->value[SAYS_SENDER]), m->sent.at.process);
     }
     EACH_MESSAGE (m, g) {
         if (m->type && m->parcel && m->parcel->channel && m->received.order)
@@ -178,7 +178,7 @@ static void uncalled_join(struct generic *g)
     struct map owners = {0}, disputed = {0};
     EACH_MESSAGE (m, g) {
         const struct generic_process *p = generic_process(g, m->sent.at.process);
-        if (!p->life || !(generic_is_request(m) || m->has & BIT(SENDER)))
+        if (!p->life || !(generic_is_request(m) || m->has & SAYS(SENDER)))
             continue;
         const struct generic_process *owner = first_put(&owners, sender_id(m), p);
         if (first_life_of(g, owner->life) != first_life_of(g, p->life))
@@ -227,7 +227,7 @@ static void restarts_cut(struct generic *g)
 
 static bool names_caller(struct generic *g, const struct generic_message *m)
 {
-    const bool has_id = generic_is_request(m) || (m->type && m->has & BIT(SENDER));
+    const bool has_id = generic_is_request(m) || (m->type && m->has & SAYS(SENDER));
     return has_id && !m->is_from_server && !m->client && generic_process(g, m->sent.at.process)->is_shared;
 }
 

@@ -112,7 +112,7 @@ static void spout_decode(struct spout *s)
 static bool has_requests(const struct generic *g)
 {
     EACH_MESSAGE (m, g) {
-        if (m->term > 0 && !m->is_from_server && m->has & (BIT(PREV_INDEX) | BIT(LAST_TERM) | BIT(CANDIDATE)))
+        if (m->term > 0 && !m->is_from_server && m->has & (SAYS(PREV_INDEX) | SAYS(LAST_TERM) | SAYS(CANDIDATE)))
             return true;
     }
     return false;

@@ -3,48 +3,13 @@
 #define DRD_PROTOCOL_GENERIC_PARTS_H
 
 #include "formats/tree.h"
+#include "meaning/names.h"
 #include "protocol/adapter.h"
 #include "store/derived.h"
 #include "util/map.h"
 
 #define GENERIC_HELD_MOST (256u << 20)   /* bytes that wait to be decoded */
 #define GENERIC_MESSAGES_MOST (1u << 19) /* Each takes about 1 KiB until its facts are stored. */
-
-/* What a name can mean: a field, or a word in the name of a message. */
-enum meaning {
-    MEANS_TERM,
-    MEANS_PREV_INDEX,
-    MEANS_PREV_TERM,
-    MEANS_LAST_INDEX,
-    MEANS_LAST_TERM,
-    MEANS_SNAPSHOT_INDEX,
-    MEANS_SNAPSHOT_TERM,
-    MEANS_COMMIT,
-    MEANS_MATCH,
-    MEANS_INDEX,
-    MEANS_GRANTED, /* From here on the values are booleans. */
-    MEANS_SUCCESS,
-    MEANS_PRE_VOTE,
-    MEANS_DONE,
-    MEANS_OUTCOME,
-    MEANS_CANDIDATE, /* From here on the values are only compared. */
-    MEANS_LEADER,
-    MEANS_SENDER,
-    MEANS_RECEIVER,
-    MEANS_CALL,
-    MEANS_GROUP,
-    MEANS_TAG,
-    MEANS_ENTRIES, /* From here on there are no values. */
-    MEANS_LOCAL,
-    MEANS_WORD_VOTE,
-    MEANS_WORD_PRE_VOTE,
-    MEANS_WORD_APPEND,
-    MEANS_WORD_SNAPSHOT,
-    MEANS_WORD_REQUEST,
-    MEANS_WORD_REPLY,
-    MEANINGS
-};
-#define BIT(meaning) (UINT32_C(1) << MEANS_##meaning)
 
 /* Runs store these bits. */
 enum doubt {
@@ -110,7 +75,7 @@ struct generic_message {
     bool is_copy;                  /* The previous message arrived once more. */
 
     uint32_t has, is_set; /* meanings that occur, and those with a value other than zero */
-    int64_t value[MEANS_ENTRIES];
+    int64_t value[SAYS_ENTRIES];
     uint64_t form;  /* a digest of its label and tags */
     uint64_t flags; /* a digest of the unknown booleans that are true */
     const struct generic_entry **entry;

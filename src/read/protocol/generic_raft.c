@@ -21,7 +21,7 @@ static void heartbeats_check(struct generic *g)
         const uint64_t key = KEY((uintptr_t)m->sent.node, m->term);
         if (m->type == RAFT_REQUEST_VOTE)
             map_put(&stood, key, m);
-        m->is_bare = m->type == RAFT_APPEND_ENTRIES && !m->entries && !(m->has & BIT(PREV_INDEX));
+        m->is_bare = m->type == RAFT_APPEND_ENTRIES && !m->entries && !(m->has & SAYS(PREV_INDEX));
         if (m->is_bare && !map_get(&stood, key))
             map_put(&of_anybody, m->form, m);
     }
@@ -84,18 +84,18 @@ static void lane_add(struct map *lanes, uint64_t key, struct generic_message *m)
 /* -1: the reply has no such field. */
 static int64_t verdict_of(const struct generic_message *reply, enum raft_type asked)
 {
-    if (asked == RAFT_REQUEST_VOTE && reply->has & BIT(GRANTED))
-        return reply->value[MEANS_GRANTED];
-    if (reply->has & BIT(SUCCESS))
-        return reply->value[MEANS_SUCCESS];
-    return reply->has & BIT(OUTCOME) ? reply->value[MEANS_OUTCOME] : -1;
+    if (asked == RAFT_REQUEST_VOTE && reply->has & SAYS(GRANTED))
+        return reply->value[SAYS_GRANTED];
+    if (reply->has & SAYS(SUCCESS))
+        return reply->value[SAYS_SUCCESS];
+    return reply->has & SAYS(OUTCOME) ? reply->value[SAYS_OUTCOME] : -1;
 }
 
 static int64_t end_of(const struct generic_message *m)
 {
     if (m->type == RAFT_INSTALL_SNAPSHOT)
-        return m->value[MEANS_SNAPSHOT_INDEX];
-    return m->value[MEANS_PREV_INDEX] + (int64_t)m->entries;
+        return m->value[SAYS_SNAPSHOT_INDEX];
+    return m->value[SAYS_PREV_INDEX] + (int64_t)m->entries;
 }
 
 /* It may acknowledge entries up to this index of the program, which may count from 0. */
@@ -117,10 +117,10 @@ static unsigned fit_of(const struct generic_message *request, const struct gener
         return 0;
     if (reply->is_from_server && !request->is_from_server && !is_on_connection && reply->type == RAFT_OTHER)
         return 0;
-    const bool has_id = reply->is_set & BIT(CALL) && reply->value[MEANS_CALL] == request->value[MEANS_CALL];
+    const bool has_id = reply->is_set & SAYS(CALL) && reply->value[SAYS_CALL] == request->value[SAYS_CALL];
     const bool is_yes = verdict_of(reply, request->type) > 0;
     const bool has_term = is_yes ? reply->term == request->term : reply->term >= request->term;
-    const bool has_match = is_yes && reply->has & BIT(MATCH) && reply->value[MEANS_MATCH] == end_of(request);
+    const bool has_match = is_yes && reply->has & SAYS(MATCH) && reply->value[SAYS_MATCH] == end_of(request);
     return FITS | (request->seems_answered ? FITS_COUNT : 0) | (has_match ? FITS_MATCH : 0) |
            (has_term ? FITS_TERM : 0) | (has_id ? FITS_ID : 0) |
            (request->connection == reply->connection ? FITS_CONNECTION : 0);
@@ -270,8 +270,8 @@ static void grants_learn(struct generic *g)
     }
     EACH_MESSAGE (m, g) {
         if (lead > 0 && !is_refuted && is_nameless_vote(m)) {
-            m->has |= BIT(GRANTED);
-            m->value[MEANS_GRANTED] = m->is_success = m->flags != 0;
+            m->has |= SAYS(GRANTED);
+            m->value[SAYS_GRANTED] = m->is_success = m->flags != 0;
         }
     }
     map_fini(&led);
@@ -303,8 +303,8 @@ static void unpaired_finish(struct generic *g, const struct map *acknowledgement
         return;
     if (is_vote)
         g->doubts |= DOUBT_MEMBERS;
-    else if (m->has & BIT(MATCH))
-        reply_doubt(m, m->value[MEANS_MATCH]);
+    else if (m->has & SAYS(MATCH))
+        reply_doubt(m, m->value[SAYS_MATCH]);
     else
         m->opaque_end = OPAQUE_ANY_INDEX;
 }

@@ -66,7 +66,7 @@ static void addresses_resolve(struct generic *g)
 /* What a router leaves unchanged, even if it changes the envelope. */
 static uint64_t meaning_of(const struct generic_message *m)
 {
-    uint64_t key = KEY(map_key(m->value, MEANS_SENDER * sizeof *m->value), m->type, m->is_reply);
+    uint64_t key = KEY(map_key(m->value, SAYS_SENDER * sizeof *m->value), m->type, m->is_reply);
     for (size_t i = 0; i < m->entries; i++)
         key = KEY(key, m->entry[i]->term, m->entry[i]->digest);
     return key;
@@ -87,8 +87,8 @@ static unsigned hop_fit(const struct generic_parcel *send, const struct generic_
 static unsigned relay_fit(const struct generic_message *got, const struct generic_message *send)
 {
     return MAY_BE | (got->parcel->digest == send->parcel->digest ? SAME_CONTENT : 0) |
-           (got->value[MEANS_SENDER] == send->value[MEANS_SENDER] ? SAME_SOURCE : 0) |
-           (got->value[MEANS_RECEIVER] == send->value[MEANS_RECEIVER] ? SAME_DESTINATION : 0);
+           (got->value[SAYS_SENDER] == send->value[SAYS_SENDER] ? SAME_SOURCE : 0) |
+           (got->value[SAYS_RECEIVER] == send->value[SAYS_RECEIVER] ? SAME_DESTINATION : 0);
 }
 
 static unsigned fit_of(const struct generic_message *origin, const struct generic_message *m)
@@ -274,8 +274,8 @@ static void message_join(struct generic *g, struct routes *r, struct generic_mes
         generic_process(g, m->received.at.process)->router = hop->sent.at.process;
     if (is_raft(m))
         map_put(&r->outlets, outlet_key(send), m);
-    if (send->has & BIT(RECEIVER))
-        map_put(&r->by_field, KEY(m->sent.at.process, send->value[MEANS_RECEIVER]), m);
+    if (send->has & SAYS(RECEIVER))
+        map_put(&r->by_field, KEY(m->sent.at.process, send->value[SAYS_RECEIVER]), m);
     if (generic_is_request(m)) {
         const uint64_t key = asker_key(m, m->received.at.process);
         const struct generic_message *before = map_get(&r->askers, key) ?: m;
@@ -305,7 +305,7 @@ static void lost_finish(struct generic *g, const struct routes *r, struct generi
 {
     const struct generic_parcel *p = m->parcel;
     const struct generic_message *inbox = map_get(&r->inboxes, inbox_key(p, p->peer));
-    const struct generic_message *named = map_get(&r->by_field, KEY(m->sent.at.process, m->value[MEANS_RECEIVER]));
+    const struct generic_message *named = map_get(&r->by_field, KEY(m->sent.at.process, m->value[SAYS_RECEIVER]));
     const struct generic_message *asker = m->is_reply ? map_get(&r->askers, asker_key(m, m->sent.at.process)) : NULL;
     const bool is_for_peer = inbox || named || (m->type != RAFT_OTHER && map_get(&r->outlets, outlet_key(m)));
     /* It reached a process that is no node, such as a collector of logs. */

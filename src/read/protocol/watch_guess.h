@@ -1,5 +1,4 @@
-/* Chooses among the fields that the hooks of --watch-state offer. Their names have suggested them, and their values in
- * the whole run confirm them. No test asks that a rule of Raft holds, because a bug would then hide the right field. */
+/* The fields of the watched nodes: the user's, or those of the hooks' candidates that meaning/learn.h confirms. */
 #ifndef DRD_PROTOCOL_WATCH_GUESS_H
 #define DRD_PROTOCOL_WATCH_GUESS_H
 

@@ -72,7 +72,7 @@ static void a_tuple_has_one_outcome(void **state)
 {
     forget(state);
     struct tree_message t = {json_pack("[ibi]", 4, true, 2), .is_answer = true};
-    assert_true(generic_add(&g, &t)->value[MEANS_OUTCOME]);
+    assert_true(generic_add(&g, &t)->value[SAYS_OUTCOME]);
     json_array_append(t.tree, json_false());
     assert_null(generic_add(&g, &t));
     json_decref(t.tree);

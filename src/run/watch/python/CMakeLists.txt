@@ -2,6 +2,7 @@
 file(GLOB HOOK_SOURCES RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *.py drd_watch/*.py)
 set(HOOK_ZIP ${PROJECT_BINARY_DIR}/drd_python.zip)
 set(HOOK_FILES ${HOOK_SOURCES})
+set(TABLE ${PROJECT_SOURCE_DIR}/src/read/meaning/names.def)
 set(STAGE ${CMAKE_CURRENT_BINARY_DIR}/zip)
 
 # The system's Python gets compiled modules, which saves 20 ms in each node. Any other version uses the sources.
@@ -22,9 +23,10 @@ endif()
 add_custom_command(OUTPUT ${HOOK_ZIP}
   COMMAND ${CMAKE_COMMAND} -E rm -rf ${STAGE}
   COMMAND ${CMAKE_COMMAND} -E copy_directory ${CMAKE_CURRENT_SOURCE_DIR} ${STAGE}
+  COMMAND ${CMAKE_COMMAND} -E copy ${TABLE} ${STAGE}/drd_watch
   COMMAND ${COMPILE}
   COMMAND ${CMAKE_COMMAND} -E chdir ${STAGE} ${CMAKE_COMMAND} -E env TZ=UTC SOURCE_DATE_EPOCH=946684800
-    ${CMAKE_COMMAND} -E tar cf ${HOOK_ZIP} --format=zip ${HOOK_FILES}
-  DEPENDS ${HOOK_SOURCES} VERBATIM)
+    ${CMAKE_COMMAND} -E tar cf ${HOOK_ZIP} --format=zip ${HOOK_FILES} drd_watch/names.def
+  DEPENDS ${HOOK_SOURCES} ${TABLE} VERBATIM)
 add_custom_target(drd_python DEPENDS ${HOOK_ZIP})
 add_dependencies(drd drd_python)

@@ -45,12 +45,12 @@ def names_in(code: CodeType) -> set[str]:
 
 
 def words_of_raft() -> set[str]:
-    """A package is watched if its names contain all these words: the class in the user's file, or the paper's terms."""
+    """A package is watched if its names contain all these words. `a|b` is either of two."""
     for line in SETTING.split("\n"):
         words = line.split()
         if words[1:2] == ["node"] and not words[-1].startswith("__main__"):
             return {words[-1].rpartition(".")[2].lstrip("*").lower()}
-    return {"term", "vot"}
+    return {"term|epoch", "vot"}
 
 
 def before_module(code: CodeType) -> None:
@@ -62,7 +62,7 @@ def before_module(code: CodeType) -> None:
         missing_words[package] = words_of_raft()
     if missing_words[package]:
         text = " ".join([*names_in(code), os.path.basename(code.co_filename)]).lower()
-        missing_words[package] = {word for word in missing_words[package] if word not in text}
+        missing_words[package] = {word for word in missing_words[package] if not any(map(text.__contains__, word.split("|")))}
     if not missing_words[package]:
         from .nodes import watch_modules
 

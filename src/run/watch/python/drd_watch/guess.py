@@ -17,6 +17,7 @@ MAX_DEPTH = 4  # as in n.state.storage.cache.term; the last step leads only into
 MAX_MEMBERS = 15
 MAX_FIELDS = 200  # A larger dict holds data.
 MAX_CANDIDATES = 6
+TESTED = ("term", "vote", "role", "log")  # Their values can confirm a vague name.
 NO_HELPERS = (*SCALARS, Module, type)
 
 constants: dict[int, dict[int, str]] = {}  # the roles of numbers, by the address of the class that holds the role
@@ -25,8 +26,8 @@ constants: dict[int, dict[int, str]] = {}  # the roles of numbers, by the addres
 class Found:
     """One field, and the way to it from the node."""
 
-    def __init__(self, path: list[str], holder: Any, value: Any) -> None:
-        self.path, self.holder, self.value = path, holder, value
+    def __init__(self, path: list[str], holder: Any, value: Any, grade: int = names.USUAL) -> None:
+        self.path, self.holder, self.value, self.grade = path, holder, value, grade
         self.name = path[-1]
         self.text = ".".join(["n", *path])
 
@@ -82,11 +83,18 @@ def find_role_constants(holder: Any) -> dict[int, str]:
     return {}
 
 
+def has_role_names(found: Found) -> bool:
+    """A vague name, such as `type`, may be that of a message's kind. A node begins as a follower."""
+    if found.grade == names.VAGUE and not layout_of(found.value).is_enum:
+        return role_of(found.value) == "follower"
+    return bool(role_constants(found.holder)) if type(found.value) is int else role_of(found.value) is not None
+
+
 def fits(kind: str, found: Found) -> bool:
     value = found.value
     if kind == "role":
-        return bool(role_constants(found.holder)) if type(value) is int else role_of(value) is not None
-    if kind in ("is_leader", "is_candidate"):
+        return has_role_names(found) or found.grade == names.USUAL and type(value) in (int, str)
+    if kind in ("leads", "stands"):
         return type(value) is bool
     if kind == "vote":
         return value is None or is_a(value, (str, tuple, list)) or id_of(value) is not None
@@ -97,8 +105,16 @@ def fits(kind: str, found: Found) -> bool:
     return is_indexed(value) if kind == "log" else number_of(value) is not None
 
 
+def grades_of(name: str) -> dict[str, int]:
+    """Returns the kinds that a field may be."""
+    if name in names.own_votes:
+        return {"id": names.USUAL}
+    kinds = names.kinds_of(name) + [kind for kind in names.kinds_of(name, names.VAGUE) if kind in TESTED]
+    return {kind: names.grade_of(name, "base" if kind == "snapshot" else kind) for kind in kinds}
+
+
 class Survey:
-    """The candidates that can be reached from one object, nearest first."""
+    """The candidates that can be reached from one object: the better names first, and then the nearer fields."""
 
     def __init__(self, root: Any) -> None:
         self.root = root
@@ -113,37 +129,41 @@ class Survey:
                 if not is_other_node and not is_too_deep and not any(field.value is other for other in seen):
                     seen.append(field.value)
                     level.append(field)
+        for candidates in self.found.values():
+            candidates.sort(key=lambda found: found.grade)
         for term in self.found.get("term", [])[:1]:
-            if "role" not in self.kinds() and term.path[1:] and names.is_role_class(type(term.holder).__name__):
+            if not self.has_named_role() and term.path[1:] and names.is_role_class(type(term.holder).__name__):
                 self.found["role"] = [Found(term.path[:-1], root, term.holder)]
 
     def look_into(self, holder: Found) -> list[Found]:
         path = holder.path if holder.holder is not None else []
-        is_in_log = bool(path) and names.kind_of(path[-1]) == "log" and not is_a(holder.value, dict)
-        helpers, candidates = [], []
+        is_in_log = bool(path) and names.grade_of(path[-1], "log") != names.NEVER and not is_a(holder.value, dict)
+        helpers = []
         for name, value in named_fields(holder.value).items():
-            kind = "id" if name in names.own_votes else names.kind_of(name)
-            if is_in_log and not kind:
-                kind = "log"  # The list in a wrapper may have any name.
-            if not kind and layout_of(value).is_enum and role_of(value):
-                kind = "role"  # So may a field whose value names a role.
-            if kind:
-                candidates.append((kind, Found([*path, name], holder.value, value)))
-            if is_helper(value) and not (kind == "id" and id_of(value) is not None):
+            grades = grades_of(name)
+            if is_in_log and not names.kinds_of(name):
+                grades["log"] = names.VAGUE  # The list in a wrapper may have any name.
+            if not names.kinds_of(name) and layout_of(value).is_enum and role_of(value):
+                grades["role"] = names.VAGUE  # So may a field whose value names a role.
+            for kind, grade in grades.items():
+                found = Found([*path, name], holder.value, value, grade)
+                if fits(kind, found):
+                    self.found.setdefault(kind, []).append(found)
+            if is_helper(value) and not ("id" in grades and id_of(value) is not None):
                 helpers.append(Found([*path, name], holder.value, value))
-        for kind, found in sorted(candidates, key=lambda candidate: names.rank_of(candidate[1].name)):
-            if fits(kind, found):
-                self.found.setdefault(kind, []).append(found)
         return helpers
 
     def kinds(self) -> set[str]:
-        kinds = {"role" if kind == "is_leader" else kind for kind in self.found}
+        kinds = {"role" if kind == "leads" else kind for kind in self.found}
         return kinds & {"id", "term", "vote", "role", "commit", "log", "members"}
 
+    def has_named_role(self) -> bool:
+        return "leads" in self.found or any(map(has_role_names, self.found.get("role", [])))
+
     def is_node(self) -> bool:
-        """A message has a term too, and may have a commit index and an id. It has no role, and seldom a vote."""
-        kinds = self.kinds()
-        return "term" in kinds and len(kinds & {"vote", "role", "commit"}) >= 2
+        """A message has a term too, and may have a commit index, a candidate and a status."""
+        has_vote = any(found.grade <= names.RARE for found in self.found.get("vote", []))
+        return "term" in self.found and has_vote + self.has_named_role() + ("commit" in self.found) >= 2
 
     def merit(self) -> tuple[int, int]:
         nearest = [found[0] for kind, found in self.found.items() if kind in self.kinds()]
@@ -152,14 +172,16 @@ class Survey:
     def roles(self) -> list[Line]:
         lines = []
         for found in self.found.get("role", []):
+            if self.has_named_role() and not has_role_names(found):
+                continue
             lines.append(Line(found.text))
-            if type(found.value) is int:
+            if type(found.value) is int and has_role_names(found):
                 lines[-1].roles = [
                     item for item in sorted(role_constants(found.holder).items()) if item[1] != "follower"
                 ]
                 lines[-1].name += "".join("\n%s %d" % (role, number) for number, role in lines[-1].roles)
-        for found in self.found.get("is_leader", []):
-            others = [f'"candidate" if {other.text} else ' for other in self.found.get("is_candidate", [])[:1]]
+        for found in self.found.get("leads", []):
+            others = [f'"candidate" if {other.text} else ' for other in self.found.get("stands", [])[:1]]
             lines.append(Line(f'"leader" if {found.text} else {"".join(others)}"follower"'))
         return lines
 
@@ -169,7 +191,7 @@ class Survey:
         constants = {name: value for name, value in list(scope.items()) if name.isupper()}
         for name, module in [item for item in list(scope.items()) if is_a(item[1], Module) and is_programs(item[1])]:
             constants.update({name + "." + key: value for key, value in list(vars(module).items()) if key.isupper()})
-        fields = {"n." + name: value for name, value in named_fields(self.root).items() if not names.kind_of(name)}
+        fields = {"n." + name: value for name, value in named_fields(self.root).items() if not names.kinds_of(name)}
         ids = [id_of(found.value) for found in self.found.get("id", [])]
         texts = [found.text for found in self.found.get("members", [])]
         texts += [text for text, value in {**constants, **fields}.items() if lists_one_of(value, ids)]

@@ -21,7 +21,7 @@ class Unknown(Exception):
 def kinds_in_tuple(entry: Any, items: list[Any]) -> list[str]:
     for space in layout_of(entry).spaces:
         if "_fields" in space:
-            return [names.kind_of(name) for name in space["_fields"]]
+            return [names.entry_kind(name) for name in space["_fields"]]
     if len(items) in names.tuple_layouts:
         return names.tuple_layouts[len(items)]
     are_numbers = [number_of(item) is not None for item in items]
@@ -35,7 +35,7 @@ def parts_of(entry: Any) -> list[tuple[str, str, Any]]:
         return list(zip(map("e[%d]".__mod__, range(len(items))), kinds_in_tuple(entry, items), items))
     fields = {} if is_a(entry, SCALARS) else fields_of(entry)
     return [
-        ("e." + names.unmangled(name) if name.isidentifier() else "e[%r]" % name, names.kind_of(name), value)
+        ("e." + names.unmangled(name) if name.isidentifier() else "e[%r]" % name, names.entry_kind(name), value)
         for name, value in fields.items()
     ]
 
@@ -72,20 +72,20 @@ def start_of_commit(found: Found, entries: list[Any]) -> int:
 
 def rank_of_log(found: Found) -> int:
     """The list in `n.state.log` beats the one in `n.last_request.entries`, although it is further away."""
-    return min(names.rank_of(name) for name in found.path if names.kind_of(name) == "log")
+    return min(names.rank_of(name, "log") for name in found.path)
 
 
 def choose_log(survey: Survey) -> Found | None:
-    """Takes the best name whose entries have terms, as far as they can be seen yet."""
+    """Takes the best name whose entries have terms, as far as they can be seen yet. A vague name needs an entry."""
     logs = sorted(survey.found.get("log", []), key=rank_of_log)
+    likely = [found for found in logs if any("log" in names.kinds_of(name) for name in found.path[-2:])]
+    named = [found for found in likely if "log" in names.kinds_of(found.name) or len(likely) == 1]
     for found in logs:
         entries = first_entries(found.value)
-        is_named = names.kind_of(found.name) == "log" or len(logs) == 1
-        if entries and part(entries[-1], "term") or is_named and len(entries) < 2 and all(map(is_placeholder, entries)):
+        if entries and part(entries[-1], "term") or found in named and len(entries) < 2 and all(map(is_placeholder, entries)):
             return found
-    for found in logs:
-        if names.kind_of(found.name) == "log" or len(logs) == 1:
-            raise Unknown("the entries of %s have no field that is surely their term" % found.text)
+    if named:
+        raise Unknown("the entries of %s have no field that is surely their term" % named[0].text)
     return None
 
 
@@ -100,7 +100,7 @@ def guess_log(survey: Survey, shape: Shape) -> bool:
     counts_from_0 = any(start_of_commit(found, entries) < 0 for found in survey.found.get("commit", [])[:1])
     has_placeholder = bool(entries) and is_placeholder(entries[0])
     own_index = part(entries[-1], "index") if entries else None
-    offsets = [found for found in survey.found.get("offset", []) if found.holder is log.holder]
+    offsets = [found for found in survey.found.get("base", []) if found.holder is log.holder]
     snapshots = survey.found.get("snapshot", [])[:1]
     if own_index or is_a(log.value, dict):
         first = "1"
@@ -125,7 +125,7 @@ def guess_log(survey: Survey, shape: Shape) -> bool:
     term = part(entries[-1], "term") if entries else None
     shape.entry = [Line(index), Line(term[0] if term else "e.term")]
     terms = [
-        found for found in survey.found.get("snapshot_term", []) if snapshots and found.holder is snapshots[0].holder
+        found for found in survey.found.get("base_term", []) if snapshots and found.holder is snapshots[0].holder
     ]
     shape.candidates["snapshot"] = [Line(found.text) for found in snapshots + terms[:1]]
     return len(entries) > has_placeholder

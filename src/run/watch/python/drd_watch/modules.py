@@ -12,12 +12,16 @@ if TYPE_CHECKING:
     from typing import Any, Callable
 
 GETTER_DEPTH = 3
-TELLING = ("term", "vote", "commit", "log")
+TELLING = {"term", "vote", "commit", "log"}
 
 
 def functions_in(code: CodeType) -> list[CodeType]:
     inner = [constant for constant in code.co_consts if type(constant) is CodeType]
     return [code] * (code.co_flags & IS_FUNCTION) + [function for item in inner for function in functions_in(item)]
+
+
+def keys_of(name: str) -> set[str]:
+    return {names.KEYS[kind] for kind in names.kinds_of(name) if kind in names.KEYS}
 
 
 class WatchedModule:
@@ -46,15 +50,13 @@ class Modules:
         self.modules += added
         for module in added:
             if self.is_guess:
-                kinds = {name: names.kind_of(name) for name in module.names if not name.isupper()}
-                self.want({name: {names.KEYS[kind]} for name, kind in kinds.items() if kind in names.KEYS})
+                keys = {name: keys_of(name) for name in module.names if not name.isupper()}
+                self.want({name: its_keys for name, its_keys in keys.items() if its_keys})
                 # The field that gets an object of such a class may have any name.
                 role_classes = {name: {"role"} for name in module.names if names.is_role_class(name)}
                 self.want(role_classes)
                 self.telling.update(role_classes)
-                self.telling.update(
-                    name for name, kind in kinds.items() if kind in TELLING and name.strip("_") != "log"
-                )
+                self.telling.update(name for name in keys if TELLING.intersection(names.kinds_of(name)) and name.strip("_") != "log")
             else:
                 self.follow_getters(module)
         added[-1].has_run = False

@@ -89,7 +89,7 @@ class Node:
         self.has_new_shape = True
         self.known_names.update(found.name for kind in survey.found.values() for found in kind)
         # A constructor may load the log before it creates the fields that tell how the log is counted.
-        counters = survey.found.keys() & {"commit", "snapshot", "offset"}
+        counters = survey.found.keys() & {"commit", "snapshot", "base"}
         if not self.is_log_final or self.shape.log and counters != self.counters:
             former = [line.text for line in (self.shape.log, self.shape.first) if line]
             try:

@@ -67,9 +67,9 @@ def dict_base(value: object) -> Any:
 
 
 def is_default(name: str, value: object) -> bool:
-    if not names.kind_of(name) or name.isupper() or is_a(value, type):
+    if name.isupper() or name.endswith("__") or is_a(value, type):
         return False
-    return not any("__get__" in vars(base) for base in type(value).__mro__)
+    return not any("__get__" in vars(base) for base in type(value).__mro__) and bool(names.kinds_of(name))
 
 
 def layout_of(thing: object) -> Layout:
@@ -140,8 +140,8 @@ def id_of(value: Any) -> int | str | None:
     fields = fields_of(value) if is_a(value, DICTS) or layout_of(value).is_program else {}
     if type(value).__name__ == "UUID":
         return "%032x" % fields["int"]
-    ids = [name for name in fields if names.kind_of(name) == "id" and is_a(fields[name], (int, str, tuple))]
-    return id_of(fields[min(ids, key=names.rank_of)]) if ids else None
+    ids = [name for name in fields if is_a(fields[name], (int, str, tuple)) and "id" in names.kinds_of(name)]
+    return id_of(fields[min(ids, key=lambda name: names.rank_of(name, "id"))]) if ids else None
 
 
 def role_of(value: Any) -> str | None:

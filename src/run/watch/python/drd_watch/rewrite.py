@@ -56,7 +56,7 @@ def note_start(name: str, value: Any) -> None:
 
 def note_tuple(value: Any) -> None:
     if type(value) in (ast.Tuple, ast.List):
-        kinds = [names.kind_of(chain_of(item)[-1]) for item in value.elts]
+        kinds = [names.entry_kind(chain_of(item)[-1]) for item in value.elts]
         if kinds.count("term") == 1:
             names.tuple_layouts.setdefault(len(kinds), kinds)
 
@@ -138,7 +138,7 @@ class Rewriter:
             for pair in zip(target.elts, value.elts):
                 self.note_assignment(*pair)
         chain = chain_of(target)
-        kind = names.kind_of(chain[-1])
+        kinds = names.kinds_of(chain[-1])
         is_field = len(chain) > 1 or not self.function
         if is_field and self.function in ("", "__init__") and type(target) is not ast.Subscript:
             note_start(chain[-1], value)
@@ -146,9 +146,9 @@ class Rewriter:
             for key, item in zip(value.keys, value.values):
                 if type(key) is ast.Constant and type(key.value) is str and self.function in ("", "__init__"):
                     note_start(key.value, item)
-        if kind == "vote" and (chain_of(value)[0] == "self" or type(value) is ast.Name and value.id.isupper()):
+        if "vote" in kinds and (chain_of(value)[0] == "self" or type(value) is ast.Name and value.id.isupper()):
             names.own_votes.add(chain_of(value)[-1])
-        if kind == "log" or "entry" in chain[-1]:
+        if "log" in kinds or "entry" in chain[-1]:
             note_tuple(value)
 
     def visit_statement(self, node: Any) -> list[Any]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import _ast as ast
 
 from . import names
-from .objects import field, is_a, items_of, number_of, role_of
+from .objects import field, id_of, is_a, items_of, number_of, role_of
 from .output import problem
 
 TYPE_CHECKING = False
@@ -92,12 +92,15 @@ class Line:
         self.known_roles: dict[int | str, str] = {}
         self.has_fitted = False
 
-    def role(self, value: Any) -> str:
+    def role(self, value: Any) -> Any:
         is_plain = type(value) is int or type(value) is str
         if is_plain and value in self.known_roles:
             return self.known_roles[value]
         matches = (role for constant, role in self.roles if is_same(value, constant))
-        role = next(matches, None) or not self.roles and role_of(value) or "follower"
+        role = next(matches, None) or not self.roles and role_of(value)
+        if not role:
+            # In a guess, DRD learns what a number or a text without the name of a role means.
+            return id_of(value) if is_plain and not self.roles and not self.number else "follower"
         if is_plain:
             self.known_roles[value] = role
         return role

@@ -1,9 +1,12 @@
 package drd.watch;
 
 import java.io.DataInputStream;
+import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.Instrumentation;
+import java.nio.charset.StandardCharsets;
 import java.security.ProtectionDomain;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -16,29 +19,22 @@ public final class Agent implements ClassFileTransformer {
     private static final String[] SKIPPED = {"java/", "javax/", "jdk/", "sun/", "com/sun/", "drd/"};
 
     static Instrumentation jvm;
+    private static String jarPath;
+    private static ZipFile jar;
 
-    private final String jar;
     private final Description file; // null: guess
     private Rewriting rewriting;
 
     /** ASM is in a folder of the jar that the class path does not show, so the program's own copy cannot clash. */
     private static final class PrivateLoader extends ClassLoader {
-        private final ZipFile jar;
-
-        PrivateLoader(ZipFile jar) {
+        PrivateLoader() {
             super(null);
-            this.jar = jar;
         }
 
         @Override
         protected Class<?> findClass(String name) throws ClassNotFoundException {
-            ZipEntry entry = jar.getEntry("private/" + name.replace('.', '/') + ".class");
-            if (entry == null) {
-                throw new ClassNotFoundException(name);
-            }
-            try (DataInputStream in = new DataInputStream(jar.getInputStream(entry))) {
-                byte[] bytes = new byte[(int) entry.getSize()];
-                in.readFully(bytes);
+            try {
+                byte[] bytes = privateFile(name.replace('.', '/') + ".class");
                 return defineClass(name, bytes, 0, bytes.length);
             } catch (IOException e) {
                 throw new ClassNotFoundException(name, e);
@@ -46,30 +42,52 @@ public final class Agent implements ClassFileTransformer {
         }
     }
 
-    private Agent(String jar, Description file) {
-        this.jar = jar;
+    private Agent(Description file) {
         this.file = file;
     }
 
-    /** `jar` is the path of the hook's own jar, which a class on the boot class path cannot find out cheaply. */
-    public static void premain(String jar, Instrumentation instrumentation) {
+    private static synchronized byte[] privateFile(String name) throws IOException {
+        jar = jar != null ? jar : new ZipFile(jarPath);
+        ZipEntry entry = jar.getEntry("private/" + name);
+        if (entry == null) {
+            throw new FileNotFoundException(name);
+        }
+        try (DataInputStream in = new DataInputStream(jar.getInputStream(entry))) {
+            byte[] bytes = new byte[(int) entry.getSize()];
+            in.readFully(bytes);
+            return bytes;
+        }
+    }
+
+    /** The text of DRD's table of names. */
+    static String table() {
+        try {
+            return new String(privateFile("names.def"), StandardCharsets.ISO_8859_1);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** `path` is that of the hook's own jar, which a class on the boot class path cannot find out cheaply. */
+    public static void premain(String path, Instrumentation instrumentation) {
         String setting = System.getenv("DRD_WATCH_STATE");
         if (setting == null || jvm != null || !Output.open()) {
             return;
         }
         jvm = instrumentation;
+        jarPath = path;
         Description file = setting.equals("guess") ? null : Description.ofFile(setting);
         if (file != null && file.nodeClass == null) {
             return;
         }
         Nodes.file = file;
-        jvm.addTransformer(new Agent(jar, file), false);
+        jvm.addTransformer(new Agent(file), false);
     }
 
     /** A JVM without Raft, such as a build tool, never loads ASM. */
-    private synchronized Rewriting rewriting() throws IOException, ReflectiveOperationException {
+    private synchronized Rewriting rewriting() throws ReflectiveOperationException {
         if (rewriting == null) {
-            ClassLoader loader = new PrivateLoader(new ZipFile(jar));
+            ClassLoader loader = new PrivateLoader();
             rewriting = (Rewriting) loader.loadClass("drd.watch.rewrite.Rewriter").getConstructor().newInstance();
         }
         return rewriting;
@@ -98,9 +116,11 @@ public final class Agent implements ClassFileTransformer {
             if (!isNode && !ClassFilter.mayBeRaft(name, bytes)) {
                 return null;
             }
+            // The JVM would ask for this class at the first write. If the loader refuses, the class stays as it is.
+            Class.forName("java.drd.Writes", false, loader);
             return file == null ? rewriting().rewrite(bytes, null, false)
                                 : rewriting().rewrite(bytes, file.names, file.hasCalls);
-        } catch (IOException | ReflectiveOperationException | RuntimeException | LinkageError e) {
+        } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
             Output.problem("cannot rewrite the class " + dotted + " (" + e + "), so DRD sees its writes late");
             return null;
         }

@@ -47,8 +47,13 @@ final class Candidate {
         return key == Key.ROLE ? roleOf(value, scope) : Plain.id(value);
     }
 
-    private String roleOf(Object value, Scope scope) {
+    /** In a guess, DRD learns what a number or a text without the name of a role means. */
+    private Object roleOf(Object value, Scope scope) {
         if (roles.isEmpty()) {
+            if (line.number == 0 && (value instanceof Long || value instanceof String)) {
+                String role = value instanceof String ? Names.roleOf((String) value) : null;
+                return role != null ? role : Plain.id(value);
+            }
             if (value instanceof Long || value instanceof Boolean) {
                 line.report(new Misfit("this role has no name; add a line such as: leader " + value));
                 return null;

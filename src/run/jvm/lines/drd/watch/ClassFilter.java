@@ -35,8 +35,8 @@ final class ClassFilter {
             left -= tag == LONG || tag == DOUBLE ? 1 : 0;
         }
         // A wrapper of a list needs none of Raft's words.
-        String[] words = Names.words(name.substring(name.lastIndexOf('/') + 1));
-        return words.length > 0 && Names.isIn(words[words.length - 1], LOG_CLASSES);
+        String[] words = Words.of(name.substring(name.lastIndexOf('/') + 1));
+        return words.length > 0 && Words.isIn(words[words.length - 1], LOG_CLASSES);
     }
 
     private static int number(byte[] bytes, int at) {

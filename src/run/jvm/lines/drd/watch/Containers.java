@@ -189,7 +189,7 @@ final class Containers {
             own.startsWith("Collections$Singleton")) {
             return true;
         }
-        return Names.isIn(own.indexOf('$') < 0 ? own : own.substring(0, own.indexOf('$')), SAFE);
+        return Words.isIn(own.indexOf('$') < 0 ? own : own.substring(0, own.indexOf('$')), SAFE);
     }
 
     private static boolean isSafeOutsideJdk(Class<?> type) {
@@ -200,7 +200,7 @@ final class Containers {
             }
         }
         for (Method method : type.getDeclaredMethods()) {
-            if (Names.isIn(method.getName(), READERS)) {
+            if (Words.isIn(method.getName(), READERS)) {
                 return false;
             }
         }

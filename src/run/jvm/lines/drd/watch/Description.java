@@ -83,7 +83,7 @@ final class Description {
             hasCalls |= line.uses(Kind.CALL);
             addValues(keyword, line);
         }
-        if (Names.isIn(keyword, " node log entry snapshot ")) {
+        if (Words.isIn(keyword, " node log entry snapshot ")) {
             fixedLines += (fixedLines.isEmpty() ? "" : "\n") + keyword + " " + rest;
         }
     }

@@ -5,6 +5,9 @@ import java.util.Collections;
 
 /** An entry of a log, as the hook has last seen it. */
 final class Entry {
+    /** These may say what one node has done with the entry, but a command may use them too. */
+    private static final String PROGRESS = " state status count votes replicas ";
+
     final Object object; // null in a log that only getters can read
     final long index, term;
     /** The candidates for the parts of its command, as the content of a JSON object. */
@@ -37,9 +40,9 @@ final class Entry {
         for (Field field : Plain.fieldsOf(object.getClass())) {
             String name = field.getName();
             boolean isFlag = field.getType() == boolean.class || field.getType().getName().endsWith("Boolean");
-            if (!Names.isEntryTerm(name) && !Names.isEntryIndex(name)) {
+            if (Names.grade(name, "entry_term") != Names.USUAL && Names.grade(name, "entry_index") != Names.USUAL) {
                 String text = Plain.part(Plain.read(field, object));
-                boolean isDoubted = isFlag || Names.isLocal(name) || Names.isProgress(name);
+                boolean isDoubted = isFlag || Plain.isLocal(name) || Words.has(name, PROGRESS);
                 addPart(parts, "e." + name, isDoubted ? Collections.singletonList(text) : text);
             }
         }

@@ -148,7 +148,7 @@ final class Expression {
     private Object call(Scope scope) {
         // The method may be one of the box, such as get.
         boolean isOnBox =
-            Names.isIn(name, " get isPresent getAsInt getAsLong intValue longValue ") && operands.length == 1;
+            Words.isIn(name, " get isPresent getAsInt getAsLong intValue longValue ") && operands.length == 1;
         Object holder = holder(scope);
         if (isOnBox && name.equals("isPresent")) {
             return holder != null;

@@ -204,9 +204,9 @@ final class Fields {
 
     static boolean hasOnlyAccessors(Class<?> type) {
         for (String method : methodNames(type)) {
-            String[] words = Names.words(method);
+            String[] words = Words.of(method);
             String accessors = " get set is has with to equals hash can builder init clinit access ";
-            if (words.length > 0 && !Names.isIn(words[0], accessors) && find(type, method) == null) {
+            if (words.length > 0 && !Words.isIn(words[0], accessors) && find(type, method) == null) {
                 return false;
             }
         }

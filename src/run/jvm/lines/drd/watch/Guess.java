@@ -24,13 +24,12 @@ final class Guess {
             this.depth = depth;
         }
 
-        /** A name that is only possible comes last. Otherwise the nearer field wins, and then the better name. */
+        /** The better name wins, and then the nearer field. */
         @Override
         public int compareTo(Offer other) {
             int order = key.compareTo(other.key);
-            order = order != 0 ? order : Boolean.compare(rank == Names.POSSIBLE, other.rank == Names.POSSIBLE);
-            order = order != 0 ? order : depth - other.depth;
-            return order != 0 ? order : rank - other.rank;
+            order = order != 0 ? order : rank - other.rank;
+            return order != 0 ? order : depth - other.depth;
         }
     }
 
@@ -39,7 +38,7 @@ final class Guess {
     private final List<Offer> offers = new ArrayList<>();
     private final Offer[] bestOffers = new Offer[Key.ALL.length];
     private final Member[] best = new Member[Key.ALL.length];
-    private boolean hasTwoNodes;
+    private boolean hasTwoNodes, hasNamedRole;
 
     Guess(Object root) {
         this.root = root;
@@ -59,10 +58,10 @@ final class Guess {
         return count;
     }
 
-    /** A message has a term too, and may have one of the other three. */
+    /** A message has a term too, and may have one of the other three. It may also have a candidate and a status. */
     boolean isNode() {
-        int others = (best(Key.VOTE) != null ? 1 : 0) + (best(Key.ROLE) != null ? 1 : 0);
-        others += best(Key.COMMIT) != null ? 1 : 0;
+        boolean hasVote = best(Key.VOTE) != null && bestOffers[Key.VOTE.ordinal()].rank <= Names.RARE;
+        int others = (hasVote ? 1 : 0) + (hasNamedRole ? 1 : 0) + (best(Key.COMMIT) != null ? 1 : 0);
         return best(Key.TERM) != null && others >= 2 && !hasTwoNodes;
     }
 
@@ -125,7 +124,7 @@ final class Guess {
                 offerNumber(Key.TERM, member);
                 offerNumber(Key.COMMIT, member);
                 offerId(Key.VOTE, member);
-                offerRole(member);
+                offerRole(member, members);
                 offerMembers(member);
             }
         }
@@ -133,14 +132,14 @@ final class Guess {
 
     private void offerNumber(Key key, Member member) {
         int rank = Names.rank(key, member.name);
-        if (rank != Names.NONE && member.isNumber()) {
+        if (rank != Names.NEVER && member.isNumber()) {
             offer(key, member, member.path, rank);
         }
     }
 
     private void offerId(Key key, Member member) {
         int rank = Names.rank(key, member.field.getName());
-        if (rank == Names.NONE) {
+        if (rank == Names.NEVER) {
             return;
         }
         for (String end : idPaths(member.value == null ? member.type() : member.value.getClass())) {
@@ -156,7 +155,7 @@ final class Guess {
             return paths;
         }
         List<Field> fields = type.isEnum() ? Collections.<Field>emptyList() : Plain.contentOf(type);
-        for (int rank = Names.USUAL; rank <= Names.LIKELY && fields.size() > 1; rank++) {
+        for (int rank = Names.USUAL; rank <= Names.RARE && fields.size() > 1; rank++) {
             for (Field field : fields) {
                 if (Names.rank(Key.ID, field.getName()) == rank) {
                     paths.add("." + field.getName());
@@ -170,27 +169,39 @@ final class Guess {
         return paths;
     }
 
-    private void offerRole(Member member) {
+    private void offerRole(Member member, List<Member> members) {
         int rank = Names.rank(Key.ROLE, member.name);
         Object value = member.value;
         Class<?> type = value instanceof Enum ? ((Enum<?>) value).getDeclaringClass() : member.type();
+        String lines = null; // They follow the path, if the roles have names.
         if (type.isEnum()) {
-            if (hasRoles(type) && !Names.has(member.name, " old previous prev last next ")) {
-                offer(Key.ROLE, member, member.path, Math.min(rank, Names.LIKELY));
-            }
+            lines = hasRoles(type) && !Words.has(member.name, " old previous prev last next ") ? "" : null;
         } else if (value != null && Names.isRoleClass(Fields.simpleName(value.getClass())) && !member.hasOneClass()) {
-            offer(Key.ROLE, member, member.path, Math.min(rank, Names.LIKELY));
-        } else if (rank == Names.POSSIBLE) {
-            if (value instanceof Boolean) {
-                offer(Key.ROLE, member, member.path + "\nleader true", rank);
-            }
-        } else if (rank != Names.NONE && value instanceof Long) {
-            offerNumberedRole(member, rank);
-        } else if (rank != Names.NONE && value != null && Names.roleOf(Expression.nameOf(value)) != null) {
-            offer(Key.ROLE, member, member.path, rank);
-        } else if (rank == Names.USUAL && type == String.class) {
-            offer(Key.ROLE, member, member.path, Names.POSSIBLE);
+            lines = "";
+        } else if (value instanceof Boolean) {
+            lines = Names.suggests(member.name, "leads") ? flagLines(member, members) : null;
+        } else if (rank != Names.NEVER && value instanceof Long) {
+            lines = numberLines(member);
+        } else if (rank != Names.NEVER && value != null && Names.roleOf(Expression.nameOf(value)) != null) {
+            lines = "";
         }
+
+        if (lines != null) {
+            hasNamedRole = true;
+            offer(Key.ROLE, member, member.path + lines, value instanceof Boolean ? rank : Math.min(rank, Names.RARE));
+        } else if (rank == Names.USUAL && (type == String.class || value instanceof Long && !hasNamedRole)) {
+            hasNamedRole |= type == String.class && value == null; // The name may come later.
+            offer(Key.ROLE, member, member.path, Names.VAGUE);
+        }
+    }
+
+    private static String flagLines(Member leads, List<Member> members) {
+        for (Member other : members) {
+            if (other.holder == leads.holder && other.value instanceof Boolean && Names.suggests(other.name, "stands")) {
+                return "\nleader true\ncandidate false if " + other.path;
+            }
+        }
+        return "\nleader true";
     }
 
     private static boolean hasRoles(Class<?> type) {
@@ -202,16 +213,15 @@ final class Guess {
     }
 
     /** The shortest name of a role wins, as LEADER does against LEADER_TIMEOUT. */
-    private void offerNumberedRole(Member member, int rank) {
+    private static String numberLines(Member member) {
         for (Map<String, Object> constants : ClassFacts.constants(member.field.getDeclaringClass())) {
             String leader = constantFor("leader", constants), candidate = constantFor("candidate", constants);
             if (leader != null && constantFor("follower", constants) != null) {
                 String lines = "\nleader " + constants.get(leader);
-                lines += candidate == null ? "" : "\ncandidate " + constants.get(candidate);
-                offer(Key.ROLE, member, member.path + lines, rank);
-                return;
+                return candidate == null ? lines : lines + "\ncandidate " + constants.get(candidate);
             }
         }
+        return null;
     }
 
     private static String constantFor(String role, Map<String, Object> constants) {
@@ -228,7 +238,7 @@ final class Guess {
 
     private void offerMembers(Member member) {
         int rank = Names.rank(Key.MEMBERS, member.name);
-        Object container = rank == Names.NONE ? null : Containers.readable(member.value, null);
+        Object container = rank == Names.NEVER ? null : Containers.readable(member.value, null);
         if (container == null) {
             return;
         }

@@ -4,7 +4,7 @@ import java.util.ConcurrentModificationException;
 import java.util.NoSuchElementException;
 
 /**
- * The methods that rewritten classes call. Each comes after the program's own instruction, and never throws. A write
+ * Receives the calls of rewritten classes. Each comes after the program's own instruction, and never throws. A write
  * that concerns no node takes no lock.
  */
 public final class Hook {
@@ -23,7 +23,7 @@ public final class Hook {
         handle(object, null, null, true);
     }
 
-    /** For a static field, `holder` is the class. */
+    /** For a static field, `holder` is the class. For an atomic, it is the atomic, and `field` is where that probably is. */
     public static void wrote(Object holder, String field) {
         handle(holder, field, null, false);
     }
@@ -36,11 +36,6 @@ public final class Hook {
     /** A call may have changed any element. */
     public static void rearranged(Object container) {
         handle(container, null, ANYWHERE, false);
-    }
-
-    /** `field` is where the atomic probably is. */
-    public static void changedAtomic(Object atomic, String field) {
-        handle(atomic, field, null, false);
     }
 
     /** The program may change the container through the view, as in log.subList(5, 8).clear(). */
@@ -75,6 +70,10 @@ public final class Hook {
         } catch (VirtualMachineError e) {
             // The stack or the heap is full. The next write reads the node again.
         }
+    }
+
+    static boolean isOwn(StackTraceElement frame) {
+        return frame.getClassName().startsWith("drd.watch.") || frame.getClassName().startsWith("java.drd.");
     }
 
     private static String topOf(Throwable failure) {

@@ -60,11 +60,19 @@ final class LogGuess {
                               : linesWithoutIndex(hasPlaceholder, term);
     }
 
+    /** A list with any name is possible, if its classes say that it is a log. */
+    private static int rankOfList(String name) {
+        if (Names.suggests(name, "queue")) {
+            return Names.NEVER;
+        }
+        return Names.suggests(name, "log") ? Names.USUAL : Names.VAGUE;
+    }
+
     private boolean findList(List<Member> members) {
         list = null;
-        int bestRank = Names.NONE;
+        int bestRank = Names.NEVER;
         for (Member member : members) {
-            int rank = Names.rank(Key.LOG, member.name);
+            int rank = rankOfList(member.name);
             Object container = rank < bestRank ? Containers.readable(member.value, null) : null;
             if (container == null || !Entries.canBe(container)) {
                 continue;
@@ -72,7 +80,7 @@ final class LogGuess {
             Class<?> entry = Containers.elementClass(container, member.field);
             String names = Fields.simpleName(entry) + " " + Fields.simpleName(Fields.classOf(member.holder));
             String term = pathIn(entry, true, true);
-            if (term != null && (rank == Names.USUAL || Names.has(names, " log entry journal "))) {
+            if (term != null && (rank == Names.USUAL || Words.has(names, " log entry journal "))) {
                 list = member;
                 bestRank = rank;
                 termPath = term;
@@ -85,7 +93,7 @@ final class LogGuess {
     /** The path to an entry's term or index, which may be in a header. */
     private static String pathIn(Class<?> entry, boolean wantsTerm, boolean mayDescend) {
         for (Field field : Plain.contentOf(entry)) {
-            if (wantsTerm ? Names.isEntryTerm(field.getName()) : Names.isEntryIndex(field.getName())) {
+            if (Names.grade(field.getName(), wantsTerm ? "entry_term" : "entry_index") == Names.USUAL) {
                 Field inner = Member.onlyNumberOf(field.getType());
                 if (inner != null || Member.isNumber(field.getType())) {
                     return "." + field.getName() + (inner != null ? "." + inner.getName() : "");
@@ -93,7 +101,7 @@ final class LogGuess {
             }
         }
         for (Field field : Plain.contentOf(entry)) {
-            boolean isHeader = mayDescend && Names.has(field.getName(), " id meta header position key entry ");
+            boolean isHeader = mayDescend && Words.has(field.getName(), " id meta header position key entry ");
             String path = isHeader ? pathIn(field.getType(), wantsTerm, false) : null;
             if (path != null) {
                 return "." + field.getName() + path;
@@ -119,13 +127,14 @@ final class LogGuess {
             }
             boolean isBeside = member.holder == list.holder;
             String name = member.name;
-            if (Names.rank(Key.SNAPSHOT, name) == Names.USUAL && (snapshot == null || isBeside)) {
-                snapshot = member;
-            } else if (Names.isSnapshotTerm(name) && (snapshotTerm == null || isBeside)) {
+            boolean isBase = Names.grade(name, "base") <= Names.RARE, isOfSnapshot = Names.suggests(name, "snapshot");
+            if (isBase && isOfSnapshot) {
+                snapshot = snapshot == null || isBeside ? member : snapshot;
+            } else if (isOfSnapshot && Names.suggests(name, "base_term") && (snapshotTerm == null || isBeside)) {
                 snapshotTerm = member;
-            } else if (isBeside && (Names.isFirstIndex(name) || Names.isOffset(name))) {
+            } else if (isBeside && isBase) {
                 offset = member;
-            } else if (isBeside && (Names.isCount(name) || Names.isLastIndex(name) && count == null)) {
+            } else if (isBeside && (Names.suggests(name, "length") || Names.suggests(name, "last") && count == null)) {
                 count = member;
             }
         }
@@ -137,7 +146,7 @@ final class LogGuess {
 
     private static boolean hasCompaction(Object holder) {
         for (String method : Fields.methodNames(Fields.classOf(holder))) {
-            if (Names.has(method, COMPACTS)) {
+            if (Words.has(method, COMPACTS)) {
                 return true;
             }
         }
@@ -150,7 +159,7 @@ final class LogGuess {
     }
 
     private boolean isStartExact() {
-        return offset != null && Names.isFirstIndex(offset.name);
+        return offset != null && Names.suggests(offset.name, "first");
     }
 
     private long startValue() {
@@ -230,7 +239,7 @@ final class LogGuess {
         if (!list.value.getClass().isArray() || count == null) {
             return "";
         }
-        if (Names.isCount(count.name)) {
+        if (Names.suggests(count.name, "length")) {
             return "[:" + count.path + "]";
         }
         return compacts ? "" : "[:" + plus(count.path, 1 - lowest) + "]";

@@ -12,6 +12,10 @@ import java.util.OptionalLong;
 /** A field that can be reached from an object that may be a node. */
 final class Member {
     private static final int DEEPEST = 3, MOST = 600;
+    private static final String AWAY = " leader candidate voted vote client request req response reply remote other "
+                                       + "target sender from to next match last prev previous entry ";
+    private static final String NEUTRAL = " m my raft current curr cur this local self own node server peer replica "
+                                          + "member process ";
 
     final Field field;
     final Object holder, value;
@@ -106,11 +110,21 @@ final class Member {
             }
             boolean isOtherNode = value == root || rootClass.isInstance(value) && !(root instanceof Class);
             boolean isHelper =
-                !isOtherNode && isOfProject(value.getClass(), rootClass) && !Names.leadsAway(member.name);
+                !isOtherNode && isOfProject(value.getClass(), rootClass) && !leadsAway(member.name);
             if (isHelper && visited.put(value, member) == null && i >= start) {
                 addFields(all, member, member.depth + 1, value);
             }
         }
+    }
+
+    /** Is the object in a field with this name another node, or a message? */
+    private static boolean leadsAway(String name) {
+        for (String word : Words.of(name)) {
+            if (!Words.isIn(word, AWAY) && !Words.isIn(word, NEUTRAL)) {
+                return false;
+            }
+        }
+        return Words.has(name, AWAY);
     }
 
     private static void addFields(List<Member> all, Member parent, int depth, Object holder) {
@@ -136,7 +150,7 @@ final class Member {
         }
         String name = type.getName();
         int dot = name.indexOf('.', name.indexOf('.') + 1);
-        boolean isOfDomain = dot >= 0 && Names.isIn(name.substring(0, name.indexOf('.')), " com org io net ch ");
+        boolean isOfDomain = dot >= 0 && Words.isIn(name.substring(0, name.indexOf('.')), " com org io net ch ");
         if (!isOfDomain || root.getName().startsWith(name.substring(0, dot + 1))) {
             return true;
         }

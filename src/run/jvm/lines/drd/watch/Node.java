@@ -133,7 +133,7 @@ final class Node {
     /** In term 0, the node's parts may still be put together, and another object may turn out to be the node. */
     private boolean mayAnnounce(int keys, boolean isAtBirth) {
         Object term = valueOf(Key.TERM, values), role = valueOf(Key.ROLE, values);
-        boolean isFollower = role == null || role.equals("follower");
+        boolean isFollower = !"leader".equals(role) && !"candidate".equals(role);
         boolean isBlank = orZero(term) <= 0 && isFollower && orZero(valueOf(Key.COMMIT, values)) <= 0;
         boolean isComplete = guess != null ? guess.keys() == Guess.ALL_KEYS : !(root instanceof Class);
         if (isBlank && !isComplete) {
@@ -160,7 +160,7 @@ final class Node {
         boolean isOwnEnd = isAtBirth;
         for (StackTraceElement frame : new Throwable().getStackTrace()) {
             String name = frame.getClassName();
-            if (name.startsWith("drd.watch.") || !frame.getMethodName().equals("<init>")) {
+            if (Hook.isOwn(frame) || !frame.getMethodName().equals("<init>")) {
                 continue;
             }
             if (!isOwnEnd && (guess != null ? ClassFacts.isRaft(name) : name.equals(type.getName()))) {

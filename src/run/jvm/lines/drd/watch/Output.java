@@ -79,7 +79,7 @@ final class Output {
         StringBuilder text = new StringBuilder();
         int frames = 0;
         for (StackTraceElement frame : new Throwable().getStackTrace()) {
-            if (frame.getClassName().startsWith("drd.watch.") || frame.getMethodName().startsWith("access$")) {
+            if (Hook.isOwn(frame) || frame.getMethodName().startsWith("access$")) {
                 continue;
             }
             text.append(frames == 0 ? "" : "\n").append(frame.getClassName()).append('.');

@@ -166,12 +166,12 @@ final class Parser {
     private Expression named(String name) {
         if (take("(")) {
             Expression[] arguments = arguments(null);
-            if (!name.equals("join") && !(Names.isIn(name, " len type ") && arguments.length == 1)) {
+            if (!name.equals("join") && !(Words.isIn(name, " len type ") && arguments.length == 1)) {
                 throw new Misfit("unknown function " + name + "; expected join(A, B), len(LIST) or type(OBJECT)");
             }
             return new Expression(Kind.FUNCTION, name, null, arguments);
         }
-        if (Names.isIn(name, " true false null ")) {
+        if (Words.isIn(name, " true false null ")) {
             return constant(name.equals("null") ? null : Boolean.valueOf(name));
         }
         return variables.containsKey(name) ? variables.get(name) : new Expression(Kind.NAME, name, null);

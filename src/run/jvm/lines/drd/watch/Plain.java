@@ -123,10 +123,10 @@ final class Plain {
 
     private static String jdkText(Object value) {
         Class<?> type = value.getClass();
-        if (Names.isIn(Fields.simpleName(type), WITH_OWN_TEXT)) {
+        if (Words.isIn(Fields.simpleName(type), WITH_OWN_TEXT)) {
             return text(value.toString());
         }
-        if (Names.isIn(Fields.simpleName(type), WITH_MARKED_TEXT) || type.getName().startsWith("java.time.")) {
+        if (Words.isIn(Fields.simpleName(type), WITH_MARKED_TEXT) || type.getName().startsWith("java.time.")) {
             return MARK + text(value.toString()) + MARK_END;
         }
         if (value instanceof Date) { // Its own text has no milliseconds, and depends on the time zone.
@@ -207,11 +207,27 @@ final class Plain {
         Object value = Fields.read(field, holder);
         boolean isText = value instanceof String || value instanceof byte[];
         boolean isFixed = Modifier.isFinal(field.getModifiers()) && field.getType().isPrimitive();
-        return isText || isFixed || !Names.isLocal(field.getName()) ? value : UNREAD;
+        return isText || isFixed || !isLocal(field.getName()) ? value : UNREAD;
+    }
+
+    /** A field of an entry that says what one node has done with it. */
+    static boolean isLocal(String name) {
+        return Words.has(name, " commit committed commited applied executed ack acks acked replicated replication " + "result future callback ");
+    }
+
+    /** A field that generated code computes from the other fields. */
+    private static boolean isCache(String name) {
+        return Words.has(name, " memoized cached ") || Words.isIn(name, " unknownFields __isset_bitfield ") ||
+            name.startsWith("bitField");
+    }
+
+    /** A class may keep its hash code in such a field. */
+    private static boolean isHash(String name) {
+        return Words.isIn(name, " hash hashCode ");
     }
 
     private static boolean cachesHashCode(Field field) {
-        if (!Names.isHash(field.getName()) || field.getType() != int.class &&field.getType() != Integer.class) {
+        if (!isHash(field.getName()) || field.getType() != int.class &&field.getType() != Integer.class) {
             return false;
         }
         try {
@@ -228,7 +244,7 @@ final class Plain {
             all = new ArrayList<>();
             for (Field field : Fields.of(type)) {
                 boolean isOfValue = (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0;
-                if (isOfValue && !field.isSynthetic() && !Names.isCache(field.getName()) && !cachesHashCode(field)) {
+                if (isOfValue && !field.isSynthetic() && !isCache(field.getName()) && !cachesHashCode(field)) {
                     all.add(field);
                 }
             }
@@ -243,7 +259,7 @@ final class Plain {
         if (content == null) {
             content = new ArrayList<>();
             for (Field field : fieldsOf(type)) {
-                if (!Names.isLocal(field.getName()) && !Names.isHash(field.getName())) {
+                if (!isLocal(field.getName()) && !isHash(field.getName())) {
                     content.add(field);
                 }
             }

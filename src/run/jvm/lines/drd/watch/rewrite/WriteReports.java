@@ -2,6 +2,7 @@ package drd.watch.rewrite;
 
 import drd.watch.ClassFacts;
 import drd.watch.Names;
+import drd.watch.Words;
 import org.objectweb.asm.Handle;
 import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
@@ -43,7 +44,7 @@ final class WriteReports extends MethodVisitor {
     }
 
     private void callHook(String name, String parameters) {
-        super.visitMethodInsn(Opcodes.INVOKESTATIC, "drd/watch/Hook", name, "(" + parameters + ")V", false);
+        super.visitMethodInsn(Opcodes.INVOKESTATIC, "java/drd/Writes", name, "(" + parameters + ")V", false);
         owner.isChanged = true;
     }
 
@@ -165,7 +166,7 @@ final class WriteReports extends MethodVisitor {
     public void visitMethodInsn(int opcode, String holder, String name, String type, boolean isInterface) {
         boolean hasReceiver = opcode != Opcodes.INVOKESTATIC && !name.equals("<init>");
         boolean isAtomic = hasReceiver && changesAtomic(holder, name);
-        boolean isView = hasReceiver && Names.isIn(name, VIEWS) && type.endsWith(";");
+        boolean isView = hasReceiver && Words.isIn(name, VIEWS) && type.endsWith(";");
         boolean isChange = hasReceiver && (changesContainer(name) || mayChangeResults(holder, name));
         Type[] operands = isAtomic || isView || isChange ? Type.getArgumentTypes(type) : null;
         if (operands != null) {
@@ -176,16 +177,16 @@ final class WriteReports extends MethodVisitor {
         if (isAtomic) {
             pushReceiver();
             super.visitLdcInsn(atomicField);
-            callHook("changedAtomic", OBJECT + "Ljava/lang/String;");
+            callHook("wrote", OBJECT + "Ljava/lang/String;");
         } else if (isView) {
             super.visitInsn(Opcodes.DUP);
             pushReceiver();
             callHook("viewed", OBJECT + OBJECT);
-        } else if (isChange && Names.isIn(name, ANYWHERE)) {
+        } else if (isChange && Words.isIn(name, ANYWHERE)) {
             pushReceiver();
             callHook("rearranged", OBJECT);
         } else if (isChange) {
-            boolean hasKey = operands.length > 0 && (!Names.isIn(name, AT_AN_END) || name.equals("remove"));
+            boolean hasKey = operands.length > 0 && (!Words.isIn(name, AT_AN_END) || name.equals("remove"));
             reportChange(hasKey ? operands[0] : null);
         }
         if (hasBound && name.startsWith("forEach")) {
@@ -200,7 +201,7 @@ final class WriteReports extends MethodVisitor {
     }
 
     private static boolean changesContainer(String name) {
-        return Names.isIn(name, AT_AN_END) || Names.isIn(name, AT_A_KEY) || Names.isIn(name, ANYWHERE);
+        return Words.isIn(name, AT_AN_END) || Words.isIn(name, AT_A_KEY) || Words.isIn(name, ANYWHERE);
     }
 
     /** In entries.forEach(log::add), the call of add is in a class that no agent can rewrite. */
@@ -214,7 +215,7 @@ final class WriteReports extends MethodVisitor {
             super.visitVarInsn(Opcodes.ASTORE, boundLocal);
             locals = Math.max(locals, boundLocal + 1);
             hasBound = true;
-            isBoundAtEnd = Names.isIn(target.getName(), AT_AN_END);
+            isBoundAtEnd = Words.isIn(target.getName(), AT_AN_END);
         }
         super.visitInvokeDynamicInsn(name, type, bootstrap, arguments);
     }

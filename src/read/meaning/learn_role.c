@@ -2,7 +2,7 @@
  * so each value must earn its meaning by what nodes do in it. */
 #include <string.h>
 
-#include "guess/samples.h"
+#include "meaning/samples.h"
 
 #define ROLES_MOST 7 /* Counters have more values. */
 
@@ -143,34 +143,82 @@ static bool is_confirmed(const struct learning *l, const struct layout_field *f,
     return entries > 1 && terms > 1 && !others;
 }
 
+/* A field called `state` may be that of the state machine, and then has some value at each commit. The samples of all
+ * processes show who creates the entries and commits them first. That is mostly the leader. */
+static bool is_refuted(const struct learning *l, const struct layout_field *f)
+{
+    long agrees = 0;
+    bool has_differed = false;
+    struct records r = {0};
+    EACH_SAMPLE (l->s, x) {
+        const struct deeds d = deeds_of(l, x, &r);
+        const int deeds = d.has_created_entry + d.has_decided_commit;
+        agrees += of(l->s, x, f) == l->leader ? deeds : -deeds;
+        has_differed |= deeds && of(l->s, x, f) != l->leader;
+    }
+    records_fini(&r);
+    return l->s->is_merged && has_differed && agrees <= 0;
+}
+
 /* The value that behaved like the leader's is called after another role of the paper. Then neither can be trusted. */
 static bool is_misnamed(const struct learning *l)
 {
     char name[LEARNED_VALUE];
     learned_value_write(l->s, l->leader, name);
-    return strcasestr(name, "follower") || strcasestr(name, "candidate");
+    return name_suggests(name, MEANS_FOLLOWER) || name_suggests(name, MEANS_CANDIDATE);
+}
+
+static void role_set(struct learning *l, const struct layout_field *f, int64_t leader, int64_t candidate)
+{
+    l->out->role = f;
+    l->leader = leader;
+    l->candidate = candidate;
+    learned_value_write(l->s, leader, l->out->leader);
+    learned_value_write(l->s, candidate, l->out->candidate);
+    l->out->evidence = candidate == MISSING ? SAW_LEADER : SAW_ELECTION;
 }
 
 static bool values_learn(struct learning *l, const struct layout_field *f)
 {
     const bool is_flag = f->kind == FIELD_BOOL;
     size_t values = 0;
-    if (is_flag && !strcasestr(f->path, "leader"))
+    if (is_flag && !strcasestr(f->path, "lead"))
         return false;
     const int64_t follower = is_flag ? 0 : follower_find(l, f, &values);
     const int64_t candidate = is_flag ? MISSING : candidate_find(l, f, follower);
     l->leader = is_flag ? 1 : leader_find(l, f, follower, candidate);
     if (l->leader == MISSING || values > ROLES_MOST || (!f->cost[MEANS_ROLE] && !is_confirmed(l, f, candidate)))
         return false;
-    if (is_misnamed(l))
+    if (is_misnamed(l) || is_refuted(l, f))
         return false;
 
-    l->out->role = f;
-    learned_value_write(l->s, l->leader, l->out->leader);
-    learned_value_write(l->s, candidate, l->out->candidate);
+    role_set(l, f, l->leader, candidate);
     learned_value_write(l->s, dead_role_find(l, f, (int64_t[]){follower, candidate, l->leader}), l->out->dead);
-    l->out->evidence = candidate == MISSING ? SAW_LEADER : SAW_ELECTION;
     return true;
+}
+
+static bool has_value(const struct samples *s, const struct layout_field *f, int64_t value)
+{
+    EACH_SAMPLE (s, x) {
+        if (of(s, x, f) == value)
+            return value != MISSING;
+    }
+    return false;
+}
+
+/* The first field on which a node has led, or else has stood. The names count even in a run without an election. */
+const struct layout_field *named_role_find(const struct samples *s)
+{
+    const struct layout_field *first = NULL, *stood = NULL;
+    for (const struct layout_field *f = NULL; (f = layout_next(s->layout, MEANS_ROLE, f));) {
+        if (!f->has_role_names)
+            continue;
+        if (has_value(s, f, f->leader))
+            return f;
+        first = first ?: f;
+        stood = !stood && has_value(s, f, f->candidate) ? f : stood;
+    }
+    return stood ?: first;
 }
 
 /* A field that holds the leader's id shows who leads, unless a node keeps its own id there when its term rises. */
@@ -196,13 +244,19 @@ void role_learn(struct learning *l)
 {
     const struct samples *s = l->s;
     l->out->shares_process = has_nodes_in_one_process(l);
-    for (const struct layout_field *f = NULL; (f = layout_next(s->layout, MEANS_ROLE, f)) != NULL;) {
-        if (values_learn(l, f))
+    const struct layout_field *named = named_role_find(s);
+    const bool has_named_election = named && (has_value(s, named, named->leader) || has_value(s, named, named->candidate));
+    for (const struct layout_field *f = NULL; !has_named_election && (f = layout_next(s->layout, MEANS_ROLE, f));) {
+        if (!f->has_role_names && values_learn(l, f))
             return;
     }
     EACH_FIELD (s, f) {
-        if (field_is_unnamed(f) && sees_cluster(l) && values_learn(l, f))
+        if (!has_named_election && field_is_unnamed(f) && sees_cluster(l) && values_learn(l, f))
             return;
+    }
+    if (named) {
+        role_set(l, named, named->leader, named->candidate);
+        return;
     }
     l->leader = 0;
     EACH_FIELD (s, f) {

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "guess/samples.h"
+#include "meaning/samples.h"
 
 /* ---- the log ---- */
 
@@ -355,14 +355,20 @@ static void list_learn(struct learning *l)
     out->has_log = !has_unexplained_cut(l) && !is_log_contradicted(l);
 }
 
-/* A list that stays empty while entries are committed is a queue or a cache, whatever its name. */
+/* A list that stays empty for the whole run while entries are committed is a queue or a cache, whatever its name. One
+ * early commit does not show that, because it may be the bug. */
 static bool is_list_idle(const struct learning *l)
 {
+    const struct samples *s = l->s;
+    const bool is_numbered = s->is_numbered;
     bool has_commits = false;
-    EACH_SAMPLE (l->s, x) {
-        if (of_log(l->s, x, LAST_TERM) > 0)
+    EACH_SAMPLE (s, x) {
+        if (of_log(s, x, LAST_TERM) > 0 || (is_numbered && of_log(s, x, LENGTH) > 1))
             return false;
-        has_commits |= rise_of(l->s, x, l->commit) > 0;
+        if (is_numbered)
+            has_commits |= of_log(s, x, LENGTH) != MISSING && of(s, x, l->commit) > 0;
+        else
+            has_commits |= rise_of(s, x, l->commit) > 0;
     }
     return has_commits;
 }
@@ -380,6 +386,10 @@ static int64_t initial_entries_count(const struct learning *l)
 void log_learn(struct learning *l)
 {
     l->out->shares_process = has_nodes_in_one_process(l);
+    if (l->s->is_numbered) {
+        l->out->has_log = !is_list_idle(l);
+        return;
+    }
     if (l->s->layout->has_only_tail) {
         tail_learn(l);
         return;

@@ -1,5 +1,5 @@
 /* Learns which field is the commit index, and how it counts. */
-#include "guess/samples.h"
+#include "meaning/samples.h"
 
 /* How often a reading of the field contradicts the log, and how often it could have. */
 struct misfits {
@@ -62,6 +62,10 @@ bool is_dummy_dropped(const struct learning *l)
 void commit_learn(const struct learning *l)
 {
     struct learned *out = l->out;
+    if (l->s->is_numbered) { /* The log's numbers already follow the commit index. */
+        out->commit = l->commit;
+        return;
+    }
     const bool can_be_relative = out->has_log && (out->base || out->index) && !out->slip;
     for (const struct layout_field *f = l->commit; f && !out->commit; f = layout_next(l->s->layout, MEANS_COMMIT, f)) {
         const bool is_absolute = !counts_differently(misfits_count(l, f, false));

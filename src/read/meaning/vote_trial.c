@@ -1,4 +1,4 @@
-#include "protocol/vote_trial.h"
+#include "meaning/vote_trial.h"
 
 #include "util/alloc.h"
 

@@ -2,8 +2,8 @@
  *
  * A vote comes to name a node that stands. A count rises by one on the candidate itself, and so comes to name nodes
  * that do not stand. A second vote in a term also names a candidate, so that bug does not hide the field. */
-#ifndef DRD_PROTOCOL_VOTE_TRIAL_H
-#define DRD_PROTOCOL_VOTE_TRIAL_H
+#ifndef DRD_MEANING_VOTE_TRIAL_H
+#define DRD_MEANING_VOTE_TRIAL_H
 
 #include "util/map.h"
 

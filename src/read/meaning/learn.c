@@ -1,6 +1,6 @@
-#include "guess/learn.h"
+#include "meaning/learn.h"
 
-#include "guess/samples.h"
+#include "meaning/samples.h"
 
 #define SHARED_COST 100
 #define TWIN_COMMITS 4 /* A crashed node may still handle the few messages that were under way. */
@@ -122,6 +122,40 @@ static void twins_learn(const struct learning *l)
         l->out->group = group;
 }
 
+/* Whether a node went on after another one had begun with its id, in the run or only in its own process. */
+static bool has_twins(const struct samples *s, const struct layout_field *id, const struct layout_field *group,
+                      bool is_in_process)
+{
+    struct map newest = {0};
+    bool has = false;
+    EACH_SAMPLE (s, x) {
+        const uint64_t name = map_pair_key((uint64_t)of(s, x, id), (uint64_t)of(s, x, group));
+        const uint64_t key = map_pair_key(is_in_process ? x->process : x->cluster, name);
+        if (!x->previous)
+            map_put(&newest, key, (void *)x);
+        has |= map_get(&newest, key) != x->first && rise_of(s, x, layout_find(s->layout, MEANS_TERM)) > 0;
+    }
+    map_fini(&newest);
+    return has;
+}
+
+/* The samples of all processes show whether the votes name the ids, and whether the ids tell the nodes apart. */
+static void id_check(const struct learning *l)
+{
+    const struct samples *s = l->s;
+    struct learned *out = l->out;
+    const bool is_voted_for = out->id && out->vote && vote_names_candidates(s, out->vote, out->id);
+    const bool is_shared = out->id && has_twins(s, out->id, out->group, is_voted_for);
+    out->has_twins = false;
+    out->has_clusters = is_shared && is_voted_for;
+    if (is_voted_for)
+        return;
+
+    out->vote = NULL;
+    if (out->id && (is_shared || !out->id->cost[MEANS_ID] || is_same_everywhere(s, out->id)))
+        out->id = out->leader_id = NULL;
+}
+
 /* ---- the end of a node ---- */
 
 /* A flag that ever goes back to its first value does not mean the end. */
@@ -139,9 +173,12 @@ static const struct layout_field *end_flag_find(const struct samples *s, enum me
 
 struct learning learn(const struct samples *s, struct learned *out)
 {
+    if (s->is_merged)
+        behaviour_refute(s);
+    behaviour_learn(s);
     struct learning l = {s, out, layout_find(s->layout, MEANS_TERM), layout_find(s->layout, MEANS_COMMIT),
                          .origin = NULL};
-    *out = (struct learned){.evidence = s->first ? SAW_NODES : SAW_NOTHING};
+    *out = (struct learned){.evidence = s->first ? SAW_NODES : SAW_NOTHING, .term = l.term};
     if (!s->first)
         return l;
     l.origin = origin_find(s, l.term);
@@ -158,5 +195,8 @@ struct learning learn(const struct samples *s, struct learned *out)
     out->running = end_flag_find(s, MEANS_RUNNING);
     log_learn(&l);
     commit_learn(&l);
+    if (s->is_merged)
+        id_check(&l);
+    members_learn(&l);
     return l;
 }

@@ -1,10 +1,10 @@
-/* The samples, and what the files that learn from them share. Private to this folder. */
-#ifndef DRD_GUESS_SAMPLES_H
-#define DRD_GUESS_SAMPLES_H
+/* The samples that a language gives, and what the files that learn from them share. */
+#ifndef DRD_MEANING_SAMPLES_H
+#define DRD_MEANING_SAMPLES_H
 
-#include "guess/learn.h"
+#include "meaning/learn.h"
+#include "util/map.h"
 
-#define MISSING TABLE_MISSING  /* a nil pointer, an empty string, or an element of an empty log */
 #define VALUES_MOST (4u << 20) /* Later samples are dropped. */
 #define TALLY_MOST 32
 
@@ -28,11 +28,13 @@ struct sample {
 };
 
 struct samples {
-    const struct layout *layout;
+    struct layout *layout;
     size_t columns, values, runs;
     struct sample *first, **end;
     bool is_merged;   /* The samples of all processes are in the order of time, and a run is one cluster. */
+    bool is_numbered; /* The language has found the log and its first index. LENGTH is its last index. */
     struct map texts; /* A string is kept as its hash. */
+    const struct map *lists; /* So is each value of FIELD_IDS: an array of int64_t that ends with MISSING. */
 };
 
 #define EACH_SAMPLE(s, x) for (const struct sample *x = (s)->first; x; x = x->next)
@@ -72,6 +74,8 @@ static inline int64_t rise_of_log(const struct samples *s, const struct sample *
 const struct sample *sample_add(struct samples *s, const int64_t *value, const struct sample *previous,
                                 uint64_t cluster, uint64_t process);
 
+void samples_texts_copy(struct samples *s, const struct map *texts);
+
 /* As a probe file writes it; "" if it cannot. */
 void learned_value_write(const struct samples *s, int64_t value, char out[LEARNED_VALUE]);
 
@@ -90,7 +94,7 @@ struct learning {
     struct learned *out;
     const struct layout_field *term, *commit;
     const struct sample *origin; /* the first sample of the node that started with the least */
-    int64_t leader;
+    int64_t leader, candidate; /* values of the role */
     int index; /* which of the layout's fields holds the index of an entry */
 };
 
@@ -100,16 +104,22 @@ struct learning learn(const struct samples *s, struct learned *out);
 /* behaviour.c. Whether the value is higher than any that the sample's cluster had; it is then kept. */
 bool record_set(struct map *highest, const struct sample *x, int64_t value);
 bool field_is_unnamed(const struct layout_field *f);
-/* Takes their meanings from the fields whose values contradict their names. */
-void behaviour_refute(const struct samples *s, struct layout *l);
 bool field_changes(const struct samples *s, const struct layout_field *f);
-/* See protocol/vote_trial.h. */
+/* Takes their meanings from the fields whose values contradict their names. Needs merged samples. */
+void behaviour_refute(const struct samples *s);
+/* Gives the fields the meanings that no name has suggested. */
+void behaviour_learn(const struct samples *s);
+/* See vote_trial.h. */
 bool field_counts_votes(const struct samples *s, const struct layout_field *vote, const struct layout_field *id);
 /* Whether `id` is constant, and votes are the id of their term's first node. Needs merged samples. */
 bool vote_names_candidates(const struct samples *s, const struct layout_field *vote, const struct layout_field *id);
 
-/* learn_role.c */
+/* learn_role.c. The first returns NULL if no field has names for its roles. */
+const struct layout_field *named_role_find(const struct samples *s);
 void role_learn(struct learning *l);
+
+/* learn_members.c */
+void members_learn(const struct learning *l);
 
 /* learn_log.c */
 bool has_nodes_in_one_process(const struct learning *l);

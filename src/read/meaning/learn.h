@@ -1,22 +1,16 @@
-/* What the fields of a guessed Raft node mean, learned from their values in a replay. */
-#ifndef DRD_GUESS_LEARN_H
-#define DRD_GUESS_LEARN_H
+/* Confirms the candidates of a Raft node by their values, in every language. No test asks that a rule of Raft holds,
+ * because a bug would then hide the right field. */
+#ifndef DRD_MEANING_LEARN_H
+#define DRD_MEANING_LEARN_H
 
-#include <stdio.h>
+#include "meaning/candidates.h"
 
-#include "probe/layout.h"
-#include "probe/table.h"
-
-#define LEARNED_VALUE TABLE_TEXT /* a number, or a string with its quotes */
+#define LEARNED_VALUE 80 /* bytes of a number, or of a string with its quotes */
 
 /* The values of all fields, each time that one of them had changed. */
 struct samples;
-struct samples *samples_create(const struct layout *l);
+struct samples *samples_create(struct layout *l); /* Learning corrects the costs in the layout. */
 void samples_destroy(struct samples *s);
-/* The lines under `node` that fill a table with these samples. */
-void samples_columns_write(const struct layout *l, FILE *out);
-/* Adds the table of one run. */
-void samples_add(struct samples *s, const struct table *t, const struct nodes *n);
 
 /* How much of Raft the samples show. */
 enum evidence { SAW_NOTHING, SAW_NODES, SAW_TERMS, SAW_LEADER, SAW_ELECTION };
@@ -24,10 +18,11 @@ enum evidence { SAW_NOTHING, SAW_NODES, SAW_TERMS, SAW_LEADER, SAW_ELECTION };
 /* A field is NULL, and a value is "", if the samples do not confirm one. */
 struct learned {
     enum evidence evidence;
-    const struct layout_field *id, *group, *vote, *role, *stopped, *running;
+    const struct layout_field *id, *group, *term, *vote, *role, *members, *stopped, *running;
     bool has_id_0;
     const struct layout_field *leader_id; /* instead of `role`: a node leads if this field has its own id */
     bool has_twins;                       /* Nodes with the same id ran at the same time. */
+    bool has_clusters;  /* One process has several clusters with the same ids at the same time. */
     char no_vote[LEARNED_VALUE];
     char candidate[LEARNED_VALUE], leader[LEARNED_VALUE], dead[LEARNED_VALUE];
 
@@ -53,7 +48,5 @@ struct learned {
     bool shares_process;                    /* The other nodes can fill in what a file does not read of a log. */
     bool has_dummy;                         /* Element 0 is no entry, or the last one of the snapshot. */
 };
-/* Gives the fields of the samples' layout the meanings that no name has suggested. */
-void behaviour_learn(const struct samples *s, struct layout *l);
 
 #endif

@@ -1,7 +1,10 @@
-/* Finds the vote and the commit index by what they do, if no name suggests them. The tests ask where a value appears
- * first. None asks that a rule of Raft holds, because a bug would then hide the right field. */
-#include "guess/samples.h"
-#include "protocol/vote_trial.h"
+/* Refutes fields whose values contradict their names, and finds the vote and the commit index if no name suggests them.
+ * The tests ask where a value appears first. */
+#include <assert.h>
+#include <string.h>
+
+#include "meaning/samples.h"
+#include "meaning/vote_trial.h"
 
 #define BEHAVIOUR_COST 20
 #define EVIDENCE_LEAST 2 /* elections or commits */
@@ -117,13 +120,25 @@ bool field_changes(const struct samples *s, const struct layout_field *f)
 
 bool field_counts_votes(const struct samples *s, const struct layout_field *vote, const struct layout_field *id)
 {
+    const struct layout_field *term = layout_find(s->layout, MEANS_TERM), *role = named_role_find(s);
     struct vote_trial trial = {0};
     EACH_SAMPLE (s, x) {
-        const int64_t term = of(s, x, layout_find(s->layout, MEANS_TERM)), value = of(s, x, vote);
-        vote_trial_see(&trial, &(struct vote_sample){x->cluster, of(s, x, id), term,
-                                                     .vote = value == MISSING ? VOTE_NO_VALUE : value});
+        const int64_t value = of(s, x, vote), own_role = of(s, x, role);
+        const bool has_candidacy = own_role != MISSING && (own_role == role->leader || own_role == role->candidate);
+        vote_trial_see(&trial, &(struct vote_sample){x->cluster, of(s, x, id), of(s, x, term),
+                                                     value == MISSING ? VOTE_NO_VALUE : value, has_candidacy});
     }
     return vote_trial_finish(&trial);
+}
+
+/* A vote that never changes may be a copy of the id, unless each node was first seen in an election. */
+static bool shows_voting(const struct samples *s, const struct layout_field *vote)
+{
+    EACH_SAMPLE (s, x) {
+        if (!x->previous && of(s, x, layout_find(s->layout, MEANS_TERM)) <= 0)
+            return field_changes(s, vote);
+    }
+    return true;
 }
 
 /* A candidate may forget to vote for itself, so the vote of any node counts. The samples may lack the later candidates,
@@ -133,7 +148,8 @@ bool vote_names_candidates(const struct samples *s, const struct layout_field *v
     const struct layout_field *term = layout_find(s->layout, MEANS_TERM);
     struct map highest = {0}, candidates = {0};
     size_t elections = 0, named = 0;
-    if (vote->kind != id->kind || field_changes(s, id) || !field_changes(s, vote))
+    const bool may_be_id = id != vote && id->kind == vote->kind && (id->cost[MEANS_ID] || field_is_unnamed(id));
+    if (!may_be_id || field_changes(s, id) || !shows_voting(s, vote))
         return false;
     EACH_SAMPLE (s, x) {
         if (record_set(&highest, x, of(s, x, term))) {
@@ -171,14 +187,38 @@ static bool is_often_missing(const struct samples *s, const struct layout_field 
         all++;
         missing += of(s, x, f) == MISSING;
     }
-    return f->kind == FIELD_TEXT ? missing == all : 4 * missing > all;
+    return f->kind == FIELD_TEXT || f->kind == FIELD_IDS ? missing == all : 4 * missing > all;
 }
 
-void behaviour_refute(const struct samples *s, struct layout *l)
+static bool is_usual_term(const struct layout_field *f)
 {
+    const char *dot = strrchr(f->path, '.');
+    return name_is_usual(dot ? dot + 1 : f->path, MEANS_TERM);
+}
+
+/* A run may have only one term. So a field that counts rounds does not refute one with the usual name. */
+static bool is_idle_term(const struct samples *s, const struct layout_field *term)
+{
+    if (field_changes(s, term))
+        return false;
+    EACH_FIELD (s, f) {
+        const bool is_rival = f->cost[MEANS_TERM] && (is_usual_term(f) || !is_usual_term(term));
+        if (is_rival && field_changes(s, f))
+            return true;
+    }
+    return false;
+}
+
+void behaviour_refute(const struct samples *s)
+{
+    struct layout *l = s->layout;
     bool has_commits = false;
-    EACH_FIELD (s, f)
+    assert(s->is_merged);
+    for (struct layout_field *f = l->field; f < l->field + l->fields; f++) {
+        if (f->cost[MEANS_TERM] && is_idle_term(s, f))
+            f->cost[MEANS_TERM] = 0;
         has_commits |= f->cost[MEANS_COMMIT] && field_changes(s, f) && !is_often_missing(s, f);
+    }
     for (struct layout_field *f = l->field; f < l->field + l->fields; f++) {
         if (f != layout_find(l, MEANS_TERM) && is_often_missing(s, f))
             memset(f->cost, 0, sizeof f->cost);
@@ -189,8 +229,9 @@ void behaviour_refute(const struct samples *s, struct layout *l)
     }
 }
 
-void behaviour_learn(const struct samples *s, struct layout *l)
+void behaviour_learn(const struct samples *s)
 {
+    struct layout *l = s->layout;
     const struct layout_field *vote = layout_find(l, MEANS_VOTE) ? NULL : vote_find(s);
     if (vote)
         l->field[vote - l->field].cost[MEANS_VOTE] = BEHAVIOUR_COST;
