@@ -127,6 +127,17 @@ says 'line 10: Stored has no field solid'
 says 'line 12: Table has no method line'
 rm drd.probes
 
+# A class loader that asks its parent only for java.* gets the hook. One that refuses that too keeps its classes as they are.
+expect 0 "$drd" simulate --watch-state -o bundle.drd -- java -cp classes -Dshown=java. Bundle Flags
+expect 0 "$drd" probe --guess bundle.drd
+says 'role n.isLeader leader true candidate false if n.isCandidate '
+expect 0 "$drd" log bundle.drd
+has 'candidate'
+expect 0 "$drd" simulate --watch-state -o sandbox.drd -- java -cp classes -Dshown=java.lang. Bundle Flags
+has '^leads$'
+"$drd" explain -v sandbox.drd >out || true
+says 'cannot rewrite the class Flags'
+
 # The hook calls no method of the program, initializes no class, and takes no lock of a list.
 java -cp classes Wary >plain 2>err
 expect 0 "$drd" record --watch-state -o wary.drd -- java -cp classes Wary

@@ -57,7 +57,7 @@ struct guess {
     char type[GO_NAME], package[GO_NAME];
     char entry_term[GO_NAME], entry_index[LAYOUT_INDEXES][GO_NAME], entry_content[GO_NAME];
     char content_type[GO_NAME]; /* the name of the type of `entry_content` */
-    bool is_allocated, is_vote_signed;
+    bool is_allocated;
 
     struct sampling sampling;
     struct learned learned;

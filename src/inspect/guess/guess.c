@@ -43,14 +43,12 @@ static const char *content_type(const struct layout *l)
 
 void guess_layout_keep(struct guess *g, const struct layout *l)
 {
-    const struct layout_field *vote = layout_find(l, MEANS_VOTE);
     g->layout = *l;
     g->layout.entry_term = name_keep(l->entry_term, g->entry_term);
     for (size_t i = 0; i < LAYOUT_INDEXES; i++)
         g->layout.entry_index[i] = name_keep(l->entry_index[i], g->entry_index[i]);
     g->layout.entry_content = name_keep(l->entry_content, g->entry_content);
     text_copy(content_type(l), g->content_type, sizeof g->content_type);
-    g->is_vote_signed = vote && vote->type->kind == TYPE_INT;
 }
 
 bool probe_guess_is_native(const struct probe_request *r)

@@ -269,7 +269,6 @@ bool guess_native_learn(struct guess *g, struct watched *w)
     roles_name(&l);
     const bool has_names = can_name_nodes(&l);
     const bool has_role = field_changes(l.samples, g->learned.role);
-    g->is_vote_signed = g->learned.vote && g->learned.vote->type->kind == TYPE_INT;
     samples_destroy(l.samples);
     free(l.row);
     /* Many programs have a term and a state. Only a Raft also has votes or the paper's roles. */

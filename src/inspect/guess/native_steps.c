@@ -17,6 +17,18 @@ static bool has_new_state(const struct watched *w, const struct object *o)
     return false;
 }
 
+/* The best name may be that of a count, so any candidate for the vote will do. */
+static bool votes_for_itself(const struct watched *w, const struct object *o)
+{
+    const struct layout *l = &w->shape->layout;
+    const struct layout_field *vote = layout_find(l, MEANS_VOTE);
+    while (row_value(w, o->row[o->rows - 1], vote) != latest(w, o, 0, MEANS_ID)) {
+        if (!vote || !(vote = layout_next(l, MEANS_VOTE, vote)))
+            return false;
+    }
+    return true;
+}
+
 /* Raft begins each term with a candidate, which votes for itself. */
 static void term_see(struct watched *w, const struct object *o)
 {
@@ -24,7 +36,7 @@ static void term_see(struct watched *w, const struct object *o)
     if (term <= w->highest_term || term >= TERM_MOST)
         return;
     w->is_made_up |= term > w->highest_term + 1;
-    w->is_made_up |= term > 1 && latest(w, o, 0, MEANS_VOTE) != latest(w, o, 0, MEANS_ID);
+    w->is_made_up |= term > 1 && !votes_for_itself(w, o);
     w->highest_term = term;
 }
 

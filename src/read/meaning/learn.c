@@ -49,10 +49,9 @@ static bool is_same_everywhere(const struct samples *s, const struct layout_fiel
 }
 
 /* The id is the constant that votes name. If votes name nothing known, the name of the field decides. */
-static void id_learn(const struct learning *l)
+static void id_learn(const struct learning *l, const struct layout_field *vote)
 {
     const struct samples *s = l->s;
-    const struct layout_field *vote = layout_find(s->layout, MEANS_VOTE);
     struct tally votes = {0};
     EACH_SAMPLE (s, x) {
         if (rise_of(s, x, vote) && of(s, x, vote) != MISSING)
@@ -91,6 +90,21 @@ static void id_learn(const struct learning *l)
             tally_add(&none, value, value != MISSING && !is_value_of(s, l->out->id, value));
     }
     learned_value_write(s, tally_best(&none), l->out->no_vote);
+}
+
+/* A worse name is taken only if the values of the better ones are no votes, and its own values change. */
+static void id_and_vote_learn(const struct learning *l)
+{
+    const struct layout *layout = l->s->layout;
+    const struct layout_field *best = layout_find(layout, MEANS_VOTE);
+    id_learn(l, best);
+    const struct learned with_best = *l->out;
+    for (const struct layout_field *f = best; f && !l->out->vote && (f = layout_next(layout, MEANS_VOTE, f));) {
+        if (field_changes(l->s, f))
+            id_learn(l, f);
+    }
+    if (!l->out->vote)
+        *l->out = with_best;
 }
 
 static bool is_replaced(const struct learning *l, const struct map *newest, const struct sample *x, uint64_t *key)
@@ -188,7 +202,7 @@ struct learning learn(const struct samples *s, struct learned *out)
         out->has_entries |= rise_of_log(s, x, LENGTH) > 0;
     }
 
-    id_learn(&l);
+    id_and_vote_learn(&l);
     twins_learn(&l);
     role_learn(&l);
     out->stopped = end_flag_find(s, MEANS_STOPPED);

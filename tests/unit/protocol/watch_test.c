@@ -178,6 +178,31 @@ static void roles_and_members(void **state)
                 LINES("WRITE THIS LINE: members"), LINES("open"));
 }
 
+#define AT(id, term, state, commit) #id ".0 1 'term':{'t':" #term "},'role':{'s':" #state "},'commit':{'c':" #commit "}"
+#define BORN(id) #id ".0 0 'id':{'id':" #id "},'term':{'t':0},'role':{'s':0},'commit':{'c':0}"
+
+static void unnamed_roles(void **state)
+{
+    (void)state;
+    guess_check(LINES(BORN(1), BORN(2), AT(1, 1, 4, 0), AT(2, 1, 0, 0), AT(1, 1, 'boss', 0), AT(1, 1, 'boss', 1),
+                      AT(2, 1, 0, 1)),
+                LINES("role       s\n    leader     \"boss\"\n    candidate  4\n"), LINES("LINE: role"));
+    /* The field is the state machine's. */
+    guess_check(LINES(BORN(1), BORN(2), AT(1, 1, 0, 0), AT(2, 1, 0, 0), AT(1, 1, 7, 1), AT(2, 1, 7, 1), AT(1, 1, 8, 2),
+                      AT(2, 1, 8, 2), AT(1, 1, 9, 3), AT(2, 1, 9, 3)),
+                LINES("WRITE THIS LINE: role"), LINES("leader"));
+}
+
+/* The hook has found the nodes in their only term. */
+static void idle_term(void **state)
+{
+    (void)state;
+    guess_check(LINES("1.0 0 'id':{'id':1},'term':{'n.term':1,'n.round':1},'vote':{'n.vote':1}",
+                      "2.0 0 'id':{'id':2},'term':{'n.term':1,'n.round':1},'vote':{'n.vote':1}",
+                      "1.0 1 'term':{'n.term':1,'n.round':2}"),
+                LINES("term       n.term", "vote       n.vote"), LINES("round"));
+}
+
 #define LOG_FILE "'file':'node n Node\\nlog n.log, 1\\nentry i, e.term'"
 
 static void idle_log(void **state)
@@ -328,7 +353,7 @@ int main(void)
         cmocka_unit_test(ids_and_votes), cmocka_unit_test(roles_and_members), cmocka_unit_test(idle_log),
         cmocka_unit_test(commands),      cmocka_unit_test(joined_writes),     cmocka_unit_test(truncations),
         cmocka_unit_test(restarts),      cmocka_unit_test(unseen_writes),     cmocka_unit_test(counts_of_votes),
-        cmocka_unit_test(marked_values),
+        cmocka_unit_test(marked_values), cmocka_unit_test(unnamed_roles), cmocka_unit_test(idle_term),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
