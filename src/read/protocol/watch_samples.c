@@ -89,8 +89,8 @@ static size_t candidate_find(struct watch_samples *all, enum watch_key key, cons
     return i;
 }
 
-/* A number that cannot be read for a moment, or that the hook no longer offers, stays as it was. */
-static void candidates_read(struct watch_samples *all, enum watch_key key, json_t *offered, int64_t now[])
+/* A number that cannot be read for a moment stays as it was. */
+static void candidates_read(struct watch_samples *all, struct watch_object *o, enum watch_key key, json_t *offered, int64_t now[])
 {
     const char *name;
     json_t *value;
@@ -103,6 +103,7 @@ static void candidates_read(struct watch_samples *all, enum watch_key key, json_
         struct layout_field *f = &all->layout.field[i];
         const int64_t sampled = watch_sample_value(key, value);
         f->cost[watch_meanings[key]] = cost++;
+        o->offers[i] = true;
         if (sampled != MISSING || f->kind != FIELD_NUMBER)
             now[i] = sampled;
         if (key == WATCH_ROLE)
@@ -154,8 +155,9 @@ void watch_samples_see(struct watch_samples *all, struct watch_object *o, const 
     int64_t now[WATCH_COLUMNS];
     for (size_t i = 0; i < WATCH_COLUMNS; i++)
         now[i] = o->latest ? o->now[i] : MISSING;
+    memset(o->offers, 0, sizeof o->offers);
     for (enum watch_key key = 0; key < WATCH_KEYS; key++)
-        candidates_read(all, key, json_object_get(line, watch_keys[key]), now);
+        candidates_read(all, o, key, json_object_get(line, watch_keys[key]), now);
     log_read(line, now);
 
     const bool is_new = !o->latest || memcmp(now, o->now, sizeof now) != 0;
@@ -187,7 +189,7 @@ static int64_t *values_complete(const struct watch_samples *all, size_t columns)
         const int64_t *later = map_get(&next, (uintptr_t)row->object);
         int64_t *value = values + k * columns;
         for (size_t i = 0; i < columns; i++)
-            value[i] = i < row->fields ? row->value[i] : MISSING;
+            value[i] = i < row->fields && row->object->offers[i] ? row->value[i] : MISSING;
         value[fields + LENGTH] = row->last_index;
         value[fields + LAST_TERM] = row->last_term;
 

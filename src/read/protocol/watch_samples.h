@@ -20,6 +20,7 @@ struct watch_object {
     char *file;     /* the latest `file` of its lines; may be NULL */
     bool is_node;   /* Only these give samples. */
     int64_t now[WATCH_COLUMNS];
+    bool offers[LAYOUT_FIELDS]; /* in its latest line. A hook may have found a better way to the same fields. */
 };
 
 /* All zeros is ready for the first line. */

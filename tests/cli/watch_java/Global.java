@@ -14,7 +14,7 @@ public final class Global {
 
     record Entry(int term, String command) {}
 
-    record Reply(int term, boolean success) {}
+    record Reply(int term, int candidateId) {}
 
     record Saved(int currentTerm, int votedFor) {}
 
@@ -34,7 +34,7 @@ public final class Global {
         Global node = new Global();
         node.become(new Follower());
         Saved saved = new Saved(7, 2);
-        Behavior.currentTerm = saved.currentTerm() + new Reply(1, true).term();
+        Behavior.currentTerm = saved.currentTerm() + new Reply(1, 4).term();
         Behavior.votedFor = node.nodeId;
         node.become(new Leader());
         node.log.add(new Entry(Behavior.currentTerm, "x"));

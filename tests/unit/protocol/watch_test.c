@@ -133,6 +133,11 @@ static void ids_and_votes(void **state)
     guess_check(
         LINES("1.0 0 'id':{'id':1},'term':{'term':1},'vote':{'votes':9}", "2.0 0 'id':{'id':2},'term':{'term':1}"),
         LINES("id         id", "WRITE THIS LINE: vote"), LINES("votes"));
+    /* The hook finds the object that holds both this one and the log. */
+    guess_check(LINES("1.0 0 'id':{'id':1},'term':{'term':0},'vote':{'vote':null}",
+                      "1.0 1 'id':{'own.id':1},'term':{'own.term':0},'vote':{'own.vote':null}",
+                      "1.0 2 'term':{'own.term':1},'vote':{'own.vote':1}"),
+                LINES("id         own.id", "term       own.term", "vote       own.vote"), LINES("LINE: id"));
     /* A configuration holds the saved state, and looks like a node until the real node is built. */
     guess_check(LINES("1.0 0 'id':{'id':1},'term':{'saved.term':1},'vote':{'saved.vote':1}",
                       "1.0 1 'node':2,'term':{'term':1},'vote':{'vote':1}", "1.0 2 'term':{'term':2}"),

@@ -58,10 +58,13 @@ final class Guess {
         return count;
     }
 
+    private boolean hasVote() {
+        return best(Key.VOTE) != null && bestOffers[Key.VOTE.ordinal()].rank <= Names.RARE;
+    }
+
     /** A message has a term too, and may have one of the other three. It may also have a candidate and a status. */
     boolean isNode() {
-        boolean hasVote = best(Key.VOTE) != null && bestOffers[Key.VOTE.ordinal()].rank <= Names.RARE;
-        int others = (hasVote ? 1 : 0) + (hasNamedRole ? 1 : 0) + (best(Key.COMMIT) != null ? 1 : 0);
+        int others = (hasVote() ? 1 : 0) + (hasNamedRole ? 1 : 0) + (best(Key.COMMIT) != null ? 1 : 0);
         return best(Key.TERM) != null && others >= 2 && !hasTwoNodes;
     }
 
@@ -73,7 +76,7 @@ final class Guess {
         List<Member> members = Member.reachedFrom(root);
         offerAll(members, 0);
         // Otherwise each message with a term would be a node, if the state is in static fields.
-        if (best(Key.TERM) == null || best(Key.VOTE) == null && best(Key.ROLE) == null) {
+        if (best(Key.TERM) == null || !hasVote() && !hasNamedRole) {
             return;
         }
         int own = members.size();
