@@ -17,7 +17,6 @@ MAX_DEPTH = 4  # as in n.state.storage.cache.term; the last step leads only into
 MAX_MEMBERS = 15
 MAX_FIELDS = 200  # A larger dict holds data.
 MAX_CANDIDATES = 6
-TESTED = ("term", "vote", "role", "log")  # Their values can confirm a vague name.
 NO_HELPERS = (*SCALARS, Module, type)
 
 constants: dict[int, dict[int, str]] = {}  # the roles of numbers, by the address of the class that holds the role
@@ -105,14 +104,6 @@ def fits(kind: str, found: Found) -> bool:
     return is_indexed(value) if kind == "log" else number_of(value) is not None
 
 
-def grades_of(name: str) -> dict[str, int]:
-    """Returns the kinds that a field may be."""
-    if name in names.own_votes:
-        return {"id": names.USUAL}
-    kinds = names.kinds_of(name) + [kind for kind in names.kinds_of(name, names.VAGUE) if kind in TESTED]
-    return {kind: names.grade_of(name, "base" if kind == "snapshot" else kind) for kind in kinds}
-
-
 class Survey:
     """The candidates that can be reached from one object: the better names first, and then the nearer fields."""
 
@@ -129,8 +120,10 @@ class Survey:
                 if not is_other_node and not is_too_deep and not any(field.value is other for other in seen):
                     seen.append(field.value)
                     level.append(field)
-        for candidates in self.found.values():
-            candidates.sort(key=lambda found: found.grade)
+        for kind in self.found.keys() - {"members"}:  # A nearer list of members is better, whatever its name.
+            self.found[kind].sort(key=lambda found: found.grade)
+        if "role" in self.found and self.has_named_role():
+            self.found["role"] = list(filter(has_role_names, self.found["role"]))
         for term in self.found.get("term", [])[:1]:
             if not self.has_named_role() and term.path[1:] and names.is_role_class(type(term.holder).__name__):
                 self.found["role"] = [Found(term.path[:-1], root, term.holder)]
@@ -140,11 +133,15 @@ class Survey:
         is_in_log = bool(path) and names.grade_of(path[-1], "log") != names.NEVER and not is_a(holder.value, dict)
         helpers = []
         for name, value in named_fields(holder.value).items():
-            grades = grades_of(name)
-            if is_in_log and not names.kinds_of(name):
+            grades = names.all_kinds_of(name) if names.rows_of(name) else {}
+            if name in names.own_votes:
+                grades = {"id": names.USUAL}
+            elif "id" in grades and path and names.grade_of(path[-1], "foreign") != names.NEVER:
+                del grades["id"]
+            elif is_in_log and not names.kinds_of(name):
                 grades["log"] = names.VAGUE  # The list in a wrapper may have any name.
-            if not names.kinds_of(name) and layout_of(value).is_enum and role_of(value):
-                grades["role"] = names.VAGUE  # So may a field whose value names a role.
+            if type(value) not in SCALARS and layout_of(value).is_enum and role_of(value):
+                grades.setdefault("role", names.VAGUE)  # So may a field whose value names a role.
             for kind, grade in grades.items():
                 found = Found([*path, name], holder.value, value, grade)
                 if fits(kind, found):
@@ -166,14 +163,12 @@ class Survey:
         return "term" in self.found and has_vote + self.has_named_role() + ("commit" in self.found) >= 2
 
     def merit(self) -> tuple[int, int]:
-        nearest = [found[0] for kind, found in self.found.items() if kind in self.kinds()]
+        nearest = [found[0] for kind, found in self.found.items() if found and kind in self.kinds()]
         return len(self.kinds()), -sum(len(found.path) for found in nearest)
 
     def roles(self) -> list[Line]:
         lines = []
         for found in self.found.get("role", []):
-            if self.has_named_role() and not has_role_names(found):
-                continue
             lines.append(Line(found.text))
             if type(found.value) is int and has_role_names(found):
                 lines[-1].roles = [
@@ -217,7 +212,10 @@ class Survey:
         wanted: dict[str, set[str]] = {}
         for kind, key in names.KEYS.items():
             for found in self.found.get(kind, [])[: 1 if kind == "members" else 2]:
-                own_names = found.path[-2:] if is_a(found.holder, dict) else [found.name]
+                is_best = found is self.found[kind][0]
+                if found.grade == names.VAGUE and not is_best and is_a(found.value, dict):
+                    continue  # A wrapper's empty dict is seldom the log, and each new name costs a rewrite.
+                own_names = found.path[-2:] if is_best and is_a(found.holder, dict) else [found.name]
                 for name in own_names + [name for name in found.path if name in to_term]:
                     wanted.setdefault(name, set()).add(key)
         return wanted

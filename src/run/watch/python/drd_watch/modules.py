@@ -20,10 +20,6 @@ def functions_in(code: CodeType) -> list[CodeType]:
     return [code] * (code.co_flags & IS_FUNCTION) + [function for item in inner for function in functions_in(item)]
 
 
-def keys_of(name: str) -> set[str]:
-    return {names.KEYS[kind] for kind in names.kinds_of(name) if kind in names.KEYS}
-
-
 class WatchedModule:
     def __init__(self, code: CodeType) -> None:
         self.code = code
@@ -50,13 +46,14 @@ class Modules:
         self.modules += added
         for module in added:
             if self.is_guess:
-                keys = {name: keys_of(name) for name in module.names if not name.isupper()}
-                self.want({name: its_keys for name, its_keys in keys.items() if its_keys})
+                keys = {name: names.keys_of(name) for name in module.names if not name.isupper()}
+                wanted = {name: its_keys for name, its_keys in keys.items() if its_keys}
+                self.want(wanted)
                 # The field that gets an object of such a class may have any name.
                 role_classes = {name: {"role"} for name in module.names if names.is_role_class(name)}
                 self.want(role_classes)
                 self.telling.update(role_classes)
-                self.telling.update(name for name in keys if TELLING.intersection(names.kinds_of(name)) and name.strip("_") != "log")
+                self.telling.update(name for name in wanted if TELLING.intersection(names.kinds_of(name)) and name.strip("_") != "log")
             else:
                 self.follow_getters(module)
         added[-1].has_run = False

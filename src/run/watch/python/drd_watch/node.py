@@ -87,7 +87,7 @@ class Node:
                 old for old in self.shape.candidates.get(key, []) if old.text not in texts
             ]
         self.has_new_shape = True
-        self.known_names.update(found.name for kind in survey.found.values() for found in kind)
+        self.known_names.update(name for kind in survey.found.values() for found in kind for name in found.path)
         # A constructor may load the log before it creates the fields that tell how the log is counted.
         counters = survey.found.keys() & {"commit", "snapshot", "base"}
         if not self.is_log_final or self.shape.log and counters != self.counters:

@@ -111,8 +111,6 @@ class Rewriter:
             return [written for item in target.elts for written in self.written_by(item, statement)]
         chain = chain_of(target)
         keys = self.keys_of(chain)
-        if type(target) is ast.Subscript:
-            keys |= self.keys_of(chain_of(target.value))
         if type(statement) is not ast.Delete and is_new_role(statement.value):
             keys.add("role")
         is_local = type(target) is ast.Name and target.id not in self.globals
@@ -138,7 +136,7 @@ class Rewriter:
             for pair in zip(target.elts, value.elts):
                 self.note_assignment(*pair)
         chain = chain_of(target)
-        kinds = names.kinds_of(chain[-1])
+        keys = names.keys_of(chain[-1])
         is_field = len(chain) > 1 or not self.function
         if is_field and self.function in ("", "__init__") and type(target) is not ast.Subscript:
             note_start(chain[-1], value)
@@ -146,9 +144,9 @@ class Rewriter:
             for key, item in zip(value.keys, value.values):
                 if type(key) is ast.Constant and type(key.value) is str and self.function in ("", "__init__"):
                     note_start(key.value, item)
-        if "vote" in kinds and (chain_of(value)[0] == "self" or type(value) is ast.Name and value.id.isupper()):
+        if "vote" in keys and (chain_of(value)[0] == "self" or type(value) is ast.Name and value.id.isupper()):
             names.own_votes.add(chain_of(value)[-1])
-        if "log" in kinds or "entry" in chain[-1]:
+        if "log" in keys or "entry" in chain[-1]:
             note_tuple(value)
 
     def visit_statement(self, node: Any) -> list[Any]:

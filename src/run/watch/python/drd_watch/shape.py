@@ -100,7 +100,9 @@ class Line:
         role = next(matches, None) or not self.roles and role_of(value)
         if not role:
             # In a guess, DRD learns what a number or a text without the name of a role means.
-            return id_of(value) if is_plain and not self.roles and not self.number else "follower"
+            if is_plain and not self.roles and not self.number:
+                return id_of(value)
+            role = "follower"
         if is_plain:
             self.known_roles[value] = role
         return role

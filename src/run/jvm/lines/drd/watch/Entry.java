@@ -40,7 +40,7 @@ final class Entry {
         for (Field field : Plain.fieldsOf(object.getClass())) {
             String name = field.getName();
             boolean isFlag = field.getType() == boolean.class || field.getType().getName().endsWith("Boolean");
-            if (Names.grade(name, "entry_term") != Names.USUAL && Names.grade(name, "entry_index") != Names.USUAL) {
+            if (!Names.isEntryTerm(name) && !Names.isEntryIndex(name)) {
                 String text = Plain.part(Plain.read(field, object));
                 boolean isDoubted = isFlag || Plain.isLocal(name) || Words.has(name, PROGRESS);
                 addPart(parts, "e." + name, isDoubted ? Collections.singletonList(text) : text);

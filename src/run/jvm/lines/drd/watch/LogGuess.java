@@ -93,7 +93,7 @@ final class LogGuess {
     /** The path to an entry's term or index, which may be in a header. */
     private static String pathIn(Class<?> entry, boolean wantsTerm, boolean mayDescend) {
         for (Field field : Plain.contentOf(entry)) {
-            if (Names.grade(field.getName(), wantsTerm ? "entry_term" : "entry_index") == Names.USUAL) {
+            if (wantsTerm ? Names.isEntryTerm(field.getName()) : Names.isEntryIndex(field.getName())) {
                 Field inner = Member.onlyNumberOf(field.getType());
                 if (inner != null || Member.isNumber(field.getType())) {
                     return "." + field.getName() + (inner != null ? "." + inner.getName() : "");

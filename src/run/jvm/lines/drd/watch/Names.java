@@ -13,6 +13,7 @@ public final class Names {
     static final int USUAL = 0, RARE = 1, VAGUE = 2, NEVER = 3;
     private static final String[] GRADES = {"USUAL", "RARE", "VAGUE", "NEVER"};
     private static final String[] ROLES = {"follower", "candidate", "leader", "learner"};
+    private static final int LONGEST = 63; // A field called `state` may hold a text of any length.
     private static final String ROW = "\nFIELD(";
 
     private static final class Row {
@@ -111,6 +112,14 @@ public final class Names {
         return isFlag || key == Key.ID && suggests(name, "address") ? VAGUE : NEVER;
     }
 
+    static boolean isEntryTerm(String name) {
+        return grade(name, "entry_term") == USUAL || grade(name, "term") <= RARE;
+    }
+
+    static boolean isEntryIndex(String name) {
+        return grade(name, "entry_index") == USUAL;
+    }
+
     /** Can a write of this field be the first sign of a node? */
     public static boolean isCentral(String name) {
         return suggests(name, "term") || suggests(name, "vote") || suggests(name, "commit") ||
@@ -147,7 +156,7 @@ public final class Names {
     /** The role that a constant or a class with this name stands for, or null. */
     static String roleOf(String name) {
         for (String role : ROLES) {
-            if (suggests(name, role)) {
+            if (suggests(name.substring(0, Math.min(name.length(), LONGEST)), role)) {
                 return role;
             }
         }
