@@ -35,12 +35,12 @@ names() {
     expect 0 cc -g -o in_c raft.c
     expect 0 rustc -g -o in_rust raft.rs
     expect 0 go build -o in_go raft.go
-    expect 0 javac -J-XX:TieredStopAtLevel=1 -d classes Node.java
+    expect 0 javac -J-XX:TieredStopAtLevel=1 -d classes Replica.java
     guess c -- ./in_c
     guess rust -- ./in_rust
     guess go -- ./in_go
     guess python --watch-state -- "$python" raft.py
-    guess java --watch-state -- java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp classes Node
+    guess java --watch-state -- java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp classes Replica
 }
 
 names epoch voted_peer max_committed journal

@@ -48,8 +48,8 @@ struct leaf {
     char path[LAYOUT_PATH];
     char interface[LAYOUT_PATH], class[LAYOUT_PATH]; /* The path is valid if that pointer has this class; may be "". */
     struct role_name leader, candidate;
-    bool is_outside;                                      /* It is in a global variable beside the node's struct. */
-    int depth;                                            /* of its struct in the node */
+    bool is_outside; /* It is in a global variable beside the node's struct. */
+    int depth;       /* of its struct in the node */
     enum list_kind list;
     uint64_t capacity;         /* of an array; 0: not known */
     struct entry_shape *entry; /* of a list */

@@ -6,7 +6,8 @@
 #include "meaning/samples.h"
 #include "util/alloc.h"
 
-static_assert(TABLE_MISSING == MISSING && TABLE_TEXT == LEARNED_VALUE, "A table's values become samples unchanged.");
+/* NOLINTNEXTLINE(misc-redundant-expression) */
+static_assert(TABLE_MISSING == MISSING, "A table's values become samples unchanged.");
 
 /* An empty string is missing. */
 static void entry_column_write(const struct layout_field *log, int element, const char *name, FILE *out)

@@ -74,8 +74,8 @@ static void fields_see(struct search *s, struct own_struct *o)
         o->has_list |= type.kind == GO_SLICE;
         o->has_term |= is_typed || names_term(s, field.name);
         o->has_part |= text_mentions_any(field.name, parts) && !strcasestr(field.name, "logger");
-        s->has_decision = s->has_decision || name_suggests(field.name, MEANS_VOTE) ||
-                          name_suggests(field.name, MEANS_COMMIT);
+        s->has_decision =
+            s->has_decision || name_suggests(field.name, MEANS_VOTE) || name_suggests(field.name, MEANS_COMMIT);
     }
     o->has_part |=
         go_type_read(types, o->descriptor, &type) && text_mentions_any(strchrnul(type.name, '.'), types_of_parts);

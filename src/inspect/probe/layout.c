@@ -353,8 +353,7 @@ static unsigned cost_of(enum meaning m, const struct nesting *in, const char *na
         return cost;
     const bool is_suggested = name_suggests(m == MEANS_LOG ? whole : name, m);
     const bool needs_usual = in->interfaces && (m == MEANS_TERM || m == MEANS_VOTE); /* It may hold anything. */
-    return is_own && !needs_usual && is_suggested ? cost + RARE_COST
-                                                                                                    : 0;
+    return is_own && !needs_usual && is_suggested ? cost + RARE_COST : 0;
 }
 
 static bool path_join(const char *outer, const char *name, char out[LAYOUT_PATH])
@@ -442,11 +441,9 @@ static void field_add(struct walk *w, const struct nesting *in, const struct typ
 
     const struct nesting *named_in = is_wrapped(in, own) ? in->named_in : in;
     const char *name = named_in == in ? own : in->name;
-    const bool may_hold_value =
-        text_is(in->type->name, "atomic.Value") || (!in->depth && name_is_usual(own, MEANS_ID));
+    const bool may_hold_value = text_is(in->type->name, "atomic.Value") || (!in->depth && name_is_usual(own, MEANS_ID));
     const bool is_held = w->reach->reaches_far && field.type->kind == TYPE_INTERFACE && may_hold_value;
-    if (is_held ? !held_value_open(&field, cost_of(MEANS_VOTE, named_in, name))
-                : !kind_find(w->reach, &field))
+    if (is_held ? !held_value_open(&field, cost_of(MEANS_VOTE, named_in, name)) : !kind_find(w->reach, &field))
         return;
     const bool points_to_atomic = field.kind == FIELD_OPTIONAL && field.type->kind == TYPE_POINTER &&
                                   pointed(field.type)->kind == TYPE_STRUCT && is_number(pointed(field.type));

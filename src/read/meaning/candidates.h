@@ -19,20 +19,20 @@ enum field_kind {
     FIELD_ENTRIES,   /* a list of structs that have a term */
     FIELD_ENTRY_MAP, /* a map from numbers to such structs */
     FIELD_OBJECT,    /* a pointer to a struct */
-    FIELD_IDS, /* a collection of nodes */
+    FIELD_IDS,       /* a collection of nodes */
 };
 
 struct layout_field {
     char path[LAYOUT_PATH];
-    struct type *type; /* NULL if a hook has read the field */
+    struct type *type;  /* NULL if a hook has read the field */
     struct type *entry; /* of FIELD_ENTRIES and FIELD_ENTRY_MAP */
     enum field_kind kind;
     bool is_signed;
-    bool is_indirect; /* It is a pointer, or its path has one. */
-    bool is_remote;   /* The path has an interface, or a pointer whose name does not suggest a part of the node. */
+    bool is_indirect;    /* It is a pointer, or its path has one. */
+    bool is_remote;      /* The path has an interface, or a pointer whose name does not suggest a part of the node. */
     bool has_role_names; /* Its language names the roles, as an enum does. */
     int64_t leader, candidate; /* the values with these names; the second may be MISSING */
-    unsigned cost[MEANINGS]; /* 0: the name does not suggest it. Otherwise less is better. */
+    unsigned cost[MEANINGS];   /* 0: the name does not suggest it. Otherwise less is better. */
 };
 
 struct layout {

@@ -22,7 +22,7 @@ struct learned {
     bool has_id_0;
     const struct layout_field *leader_id; /* instead of `role`: a node leads if this field has its own id */
     bool has_twins;                       /* Nodes with the same id ran at the same time. */
-    bool has_clusters;  /* One process has several clusters with the same ids at the same time. */
+    bool has_clusters;                    /* One process has several clusters with the same ids at the same time. */
     char no_vote[LEARNED_VALUE];
     char candidate[LEARNED_VALUE], leader[LEARNED_VALUE], dead[LEARNED_VALUE];
 

@@ -51,6 +51,7 @@ static bool are_members(const struct learning *l, const struct layout_field *f)
 void members_learn(const struct learning *l)
 {
     struct learned *out = l->out;
-    for (const struct layout_field *f = NULL; out->id && !out->members && (f = layout_next(l->s->layout, MEANS_MEMBERS, f));)
+    for (const struct layout_field *f = NULL;
+         out->id && !out->members && (f = layout_next(l->s->layout, MEANS_MEMBERS, f));)
         out->members = are_members(l, f) ? f : NULL;
 }

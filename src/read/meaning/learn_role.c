@@ -245,7 +245,8 @@ void role_learn(struct learning *l)
     const struct samples *s = l->s;
     l->out->shares_process = has_nodes_in_one_process(l);
     const struct layout_field *named = named_role_find(s);
-    const bool has_named_election = named && (has_value(s, named, named->leader) || has_value(s, named, named->candidate));
+    const bool has_named_election =
+        named && (has_value(s, named, named->leader) || has_value(s, named, named->candidate));
     for (const struct layout_field *f = NULL; !has_named_election && (f = layout_next(s->layout, MEANS_ROLE, f));) {
         if (!f->has_role_names && values_learn(l, f))
             return;

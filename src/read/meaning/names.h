@@ -6,7 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Best first. A vague name is common in other code too, or only has a telling word in it. GRADE_NEVER also means that no row fits. */
+/* Best first. A vague name is common in other code too, or only has a telling word in it. GRADE_NEVER also means that
+ * no row fits. */
 enum grade { GRADE_USUAL, GRADE_RARE, GRADE_VAGUE, GRADE_NEVER };
 
 enum meaning {

@@ -31,9 +31,9 @@ struct samples {
     struct layout *layout;
     size_t columns, values, runs;
     struct sample *first, **end;
-    bool is_merged;   /* The samples of all processes are in the order of time, and a run is one cluster. */
-    bool is_numbered; /* The language has found the log and its first index. LENGTH is its last index. */
-    struct map texts; /* A string is kept as its hash. */
+    bool is_merged;          /* The samples of all processes are in the order of time, and a run is one cluster. */
+    bool is_numbered;        /* The language has found the log and its first index. LENGTH is its last index. */
+    struct map texts;        /* A string is kept as its hash. */
     const struct map *lists; /* So is each value of FIELD_IDS: an array of int64_t that ends with MISSING. */
 };
 
@@ -94,8 +94,8 @@ struct learning {
     struct learned *out;
     const struct layout_field *term, *commit;
     const struct sample *origin; /* the first sample of the node that started with the least */
-    int64_t leader, candidate; /* values of the role */
-    int index; /* which of the layout's fields holds the index of an entry */
+    int64_t leader, candidate;   /* values of the role */
+    int index;                   /* which of the layout's fields holds the index of an entry */
 };
 
 /* learn.c. The result serves further questions, while the samples last. */

@@ -207,7 +207,7 @@ static enum raft_type request_kind(uint32_t has)
         return RAFT_APPEND_ENTRIES;
     if (has & SAYS(WORD_VOTE))
         return has_log_end || has_previous || has & (SAYS(CANDIDATE) | SAYS(WORD_REQUEST)) ? RAFT_REQUEST_VOTE
-                                                                                         : RAFT_OTHER;
+                                                                                           : RAFT_OTHER;
     if (has_previous)
         return has & SAYS(CANDIDATE) ? RAFT_REQUEST_VOTE : RAFT_APPEND_ENTRIES;
     if (has & SAYS(SNAPSHOT_INDEX))

@@ -219,7 +219,8 @@ json_t *watch_guess_apply(const struct watch_guess *g, uint32_t process, const j
         json_t *value = chosen_value(g, line, key);
         const bool is_known = key == WATCH_VOTE ? value != NULL : value && !json_is_null(value);
         /* A constructor adds the members one by one. */
-        const bool is_early = key == WATCH_MEMBERS && !g->is_given && !json_equal(value, chosen_value(g, o->latest, key));
+        const bool is_early =
+            key == WATCH_MEMBERS && !g->is_given && !json_equal(value, chosen_value(g, o->latest, key));
         if (is_known && key == WATCH_ROLE && !g->is_given)
             json_object_set_new(out, watch_keys[key], json_string(role_name(g, value)));
         else if (is_known && !is_early)
@@ -270,7 +271,8 @@ static const char *fixed_lines(const struct watch_guess *g)
 
 char *watch_guess_file(const struct watch_guess *g)
 {
-    static const char *const examples[WATCH_KEYS] = {"n.id", "n.term", "n.vote", "n.role", "n.commit", "p for p in LIST"};
+    static const char *const examples[WATCH_KEYS] = {"n.id",   "n.term",   "n.vote",
+                                                     "n.role", "n.commit", "p for p in LIST"};
     assert(g->is_finished);
     char *text;
     size_t size;

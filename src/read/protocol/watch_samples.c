@@ -80,9 +80,8 @@ static size_t candidate_find(struct watch_samples *all, enum watch_key key, cons
         return i;
 
     struct layout_field *f = &all->layout.field[all->layout.fields++];
-    *f = (struct layout_field){.kind = kinds[key],
-                               .leader = (int64_t)map_text_key("leader"),
-                               .candidate = (int64_t)map_text_key("candidate")};
+    *f = (struct layout_field){
+        .kind = kinds[key], .leader = (int64_t)map_text_key("leader"), .candidate = (int64_t)map_text_key("candidate")};
     text_copy(name, f->path, sizeof f->path);
     all->name[i] = xstrdup(name);
     all->key[i] = key;
@@ -90,7 +89,8 @@ static size_t candidate_find(struct watch_samples *all, enum watch_key key, cons
 }
 
 /* A number that cannot be read for a moment stays as it was. */
-static void candidates_read(struct watch_samples *all, struct watch_object *o, enum watch_key key, json_t *offered, int64_t now[])
+static void candidates_read(struct watch_samples *all, struct watch_object *o, enum watch_key key, json_t *offered,
+                            int64_t now[])
 {
     const char *name;
     json_t *value;

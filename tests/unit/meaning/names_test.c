@@ -52,6 +52,7 @@ static void messages(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(conventions), cmocka_unit_test(grades), cmocka_unit_test(messages)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(conventions), cmocka_unit_test(grades),
+                                       cmocka_unit_test(messages)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -358,7 +358,7 @@ int main(void)
         cmocka_unit_test(ids_and_votes), cmocka_unit_test(roles_and_members), cmocka_unit_test(idle_log),
         cmocka_unit_test(commands),      cmocka_unit_test(joined_writes),     cmocka_unit_test(truncations),
         cmocka_unit_test(restarts),      cmocka_unit_test(unseen_writes),     cmocka_unit_test(counts_of_votes),
-        cmocka_unit_test(marked_values), cmocka_unit_test(unnamed_roles), cmocka_unit_test(idle_term),
+        cmocka_unit_test(marked_values), cmocka_unit_test(unnamed_roles),     cmocka_unit_test(idle_term),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

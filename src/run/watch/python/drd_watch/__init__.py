@@ -62,7 +62,9 @@ def before_module(code: CodeType) -> None:
         missing_words[package] = words_of_raft()
     if missing_words[package]:
         text = " ".join([*names_in(code), os.path.basename(code.co_filename)]).lower()
-        missing_words[package] = {word for word in missing_words[package] if not any(map(text.__contains__, word.split("|")))}
+        missing_words[package] = {
+            word for word in missing_words[package] if not any(map(text.__contains__, word.split("|")))
+        }
     if not missing_words[package]:
         from .nodes import watch_modules
 

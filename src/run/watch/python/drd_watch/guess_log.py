@@ -82,7 +82,13 @@ def choose_log(survey: Survey) -> Found | None:
     named = [found for found in likely if "log" in names.kinds_of(found.name) or len(likely) == 1]
     for found in logs:
         entries = first_entries(found.value)
-        if entries and part(entries[-1], "term") or found in named and len(entries) < 2 and all(map(is_placeholder, entries)):
+        if (
+            entries
+            and part(entries[-1], "term")
+            or found in named
+            and len(entries) < 2
+            and all(map(is_placeholder, entries))
+        ):
             return found
     if named:
         raise Unknown("the entries of %s have no field that is surely their term" % named[0].text)
@@ -124,8 +130,6 @@ def guess_log(survey: Survey, shape: Shape) -> bool:
     shape.log, shape.first, shape.is_first_constant = Line(log.text), Line(first), first.isdigit()
     term = part(entries[-1], "term") if entries else None
     shape.entry = [Line(index), Line(term[0] if term else "e.term")]
-    terms = [
-        found for found in survey.found.get("base_term", []) if snapshots and found.holder is snapshots[0].holder
-    ]
+    terms = [found for found in survey.found.get("base_term", []) if snapshots and found.holder is snapshots[0].holder]
     shape.candidates["snapshot"] = [Line(found.text) for found in snapshots + terms[:1]]
     return len(entries) > has_placeholder

@@ -53,7 +53,9 @@ class Modules:
                 role_classes = {name: {"role"} for name in module.names if names.is_role_class(name)}
                 self.want(role_classes)
                 self.telling.update(role_classes)
-                self.telling.update(name for name in wanted if TELLING.intersection(names.kinds_of(name)) and name.strip("_") != "log")
+                self.telling.update(
+                    name for name in wanted if TELLING.intersection(names.kinds_of(name)) and name.strip("_") != "log"
+                )
             else:
                 self.follow_getters(module)
         added[-1].has_run = False

@@ -200,7 +200,8 @@ final class Guess {
 
     private static String flagLines(Member leads, List<Member> members) {
         for (Member other : members) {
-            if (other.holder == leads.holder && other.value instanceof Boolean && Names.suggests(other.name, "stands")) {
+            if (other.holder == leads.holder && other.value instanceof Boolean &&
+                Names.suggests(other.name, "stands")) {
                 return "\nleader true\ncandidate false if " + other.path;
             }
         }

@@ -23,7 +23,10 @@ public final class Hook {
         handle(object, null, null, true);
     }
 
-    /** For a static field, `holder` is the class. For an atomic, it is the atomic, and `field` is where that probably is. */
+    /**
+     * For a static field, `holder` is the class. For an atomic, it is the atomic, and `field` is where that probably
+     * is.
+     */
     public static void wrote(Object holder, String field) {
         handle(holder, field, null, false);
     }

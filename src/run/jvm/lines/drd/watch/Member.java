@@ -109,8 +109,7 @@ final class Member {
                 continue;
             }
             boolean isOtherNode = value == root || rootClass.isInstance(value) && !(root instanceof Class);
-            boolean isHelper =
-                !isOtherNode && isOfProject(value.getClass(), rootClass) && !leadsAway(member.name);
+            boolean isHelper = !isOtherNode && isOfProject(value.getClass(), rootClass) && !leadsAway(member.name);
             if (isHelper && visited.put(value, member) == null && i >= start) {
                 addFields(all, member, member.depth + 1, value);
             }

@@ -212,7 +212,8 @@ final class Plain {
 
     /** A field of an entry that says what one node has done with it. */
     static boolean isLocal(String name) {
-        return Words.has(name, " commit committed commited applied executed ack acks acked replicated replication " + "result future callback ");
+        return Words.has(name, " commit committed commited applied executed ack acks acked replicated replication "
+                                   + "result future callback ");
     }
 
     /** A field that generated code computes from the other fields. */

@@ -1,7 +1,7 @@
 import java.util.ArrayList;
 import java.util.List;
 
-public final class Node {
+public final class Replica {
     static final class Entry {
         final int term, command;
 
@@ -15,7 +15,7 @@ public final class Node {
     int last_vote, the_term, the_vote, the_commit, state = 5;
     final List<Entry> the_log = new ArrayList<>();
 
-    Node(int number) {
+    Replica(int number) {
         my_id = number;
     }
 
@@ -33,9 +33,9 @@ public final class Node {
     }
 
     public static void main(String[] arguments) {
-        Node[] nodes = {new Node(11), new Node(12), new Node(13)};
+        Replica[] nodes = {new Replica(11), new Replica(12), new Replica(13)};
         for (int turn = 0; turn < 4; turn++) {
-            Node leader = nodes[turn % 3];
+            Replica leader = nodes[turn % 3];
             leader.stand();
             for (int i = 1; i < 3; i++) {
                 nodes[(turn + i) % 3].grant(leader.the_term, leader.my_id);
