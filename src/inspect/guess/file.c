@@ -34,7 +34,7 @@ static void vote_write(const struct guess *g, FILE *out)
         fprintf(out, ", %s", term->path);
     if (vote->kind == FIELD_OPTIONAL)
         fprintf(out, "  if %s != nil", vote->path);
-    else if (vote->is_signed && (!*none || *none == '-' || *none == '0'))
+    else if (vote->is_signed_vote && (!*none || *none == '-' || *none == '0'))
         fprintf(out, "  if %s %s 0", vote->path, *none == '0' ? ">" : ">=");
     else if (*none == '-') /* the highest value of an unsigned type */
         fprintf(out, "  if %s + %s != 0", vote->path, none + 1);

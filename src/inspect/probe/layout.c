@@ -463,7 +463,7 @@ static void field_add(struct walk *w, const struct nesting *in, const struct typ
         if (!field.cost[m] && (is_shared || m == MEANS_LOG))
             field.cost[m] = TYPE_COST + (m == MEANS_TERM && strcasecmp(f->name, w->reach->term) != 0);
     }
-    field.is_signed = field.type->kind == TYPE_INT;
+    field.is_signed_vote = field.cost[MEANS_VOTE] && field.type->kind == TYPE_INT;
     field.is_indirect = in->is_indirect || field.type->kind == TYPE_POINTER;
     const bool may_be_base = field.kind == FIELD_NUMBER && in->has_entries;
     if (has_meaning(&field) || (!is_held && (!in->is_remote || may_be_base)))

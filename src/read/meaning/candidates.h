@@ -27,7 +27,7 @@ struct layout_field {
     struct type *type;  /* NULL if a hook has read the field */
     struct type *entry; /* of FIELD_ENTRIES and FIELD_ENTRY_MAP */
     enum field_kind kind;
-    bool is_signed;
+    bool is_signed_vote; /* by its name and type. Any negative value then means no vote. */
     bool is_indirect;    /* It is a pointer, or its path has one. */
     bool is_remote;      /* The path has an interface, or a pointer whose name does not suggest a part of the node. */
     bool has_role_names; /* Its language names the roles, as an enum does. */
