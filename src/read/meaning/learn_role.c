@@ -143,8 +143,8 @@ static bool is_confirmed(const struct learning *l, const struct layout_field *f,
     return entries > 1 && terms > 1 && !others;
 }
 
-/* A field called `state` may be that of the state machine, and then has some value at each commit. The samples of all
- * processes show who creates the entries and commits them first. That is mostly the leader. */
+/* A field called `state` may be that of the state machine, and then has some value at each commit. Samples at each
+ * write show who creates the entries and commits them first, which is mostly the leader. */
 static bool is_refuted(const struct learning *l, const struct layout_field *f)
 {
     long agrees = 0;
@@ -157,7 +157,7 @@ static bool is_refuted(const struct learning *l, const struct layout_field *f)
         has_differed |= deeds && of(l->s, x, f) != l->leader;
     }
     records_fini(&r);
-    return l->s->is_merged && has_differed && agrees <= 0;
+    return l->s->is_at_writes && has_differed && agrees <= 0;
 }
 
 /* The value that behaved like the leader's is called after another role of the paper. Then neither can be trusted. */

@@ -32,6 +32,7 @@ struct samples {
     size_t columns, values, runs;
     struct sample *first, **end;
     bool is_merged;          /* The samples of all processes are in the order of time, and a run is one cluster. */
+    bool is_at_writes;       /* Otherwise a follower may be sampled before its leader. */
     bool is_numbered;        /* The language has found the log and its first index. LENGTH is its last index. */
     struct map texts;        /* A string is kept as its hash. */
     const struct map *lists; /* So is each value of FIELD_IDS: an array of int64_t that ends with MISSING. */

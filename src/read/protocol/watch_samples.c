@@ -209,7 +209,7 @@ struct samples *watch_samples_make(const struct watch_samples *all, struct layou
 {
     *layout = all->layout;
     struct samples *s = samples_create(layout);
-    s->is_merged = s->is_numbered = true;
+    s->is_merged = s->is_at_writes = s->is_numbered = true;
     samples_texts_copy(s, &all->texts);
     s->lists = &all->lists;
 
