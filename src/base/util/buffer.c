@@ -33,3 +33,10 @@ void buffer_add(struct buffer *b, const void *data, size_t length)
     if (!buffer_append(b, data, length, NULL))
         out_of_memory(b->length + length);
 }
+
+const char *buffer_text(struct buffer *b)
+{
+    buffer_add(b, "", 1);
+    b->length--;
+    return (const char *)b->data;
+}

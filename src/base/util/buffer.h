@@ -15,6 +15,8 @@ struct buffer {
 
 /* Where no memory is left, the program ends: util/alloc.h. */
 void buffer_add(struct buffer *b, const void *data, size_t length);
+/* The bytes as a string, until the buffer changes. */
+const char *buffer_text(struct buffer *b);
 
 /* The same for what recording calls. False: out of memory, and nothing has changed. `capacity` is for all bytes
  * together. */

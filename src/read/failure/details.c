@@ -256,6 +256,7 @@ void details_choose(struct failure *f, struct said *w, const struct endings *n)
 
     f->race = w->race;
     f->leak = w->leak;
+    f->races = w->races;
     f->leaks = w->leaks;
     w->race = NULL;
     w->leak = NULL;

@@ -275,6 +275,7 @@ void failure_read_text(struct failure *f, const char *text)
     if (!w)
         out_of_memory(sizeof *w);
     *f = (struct failure){.failed = true, .command.process = 1, .item = xmalloc(FAILURE_ITEMS * sizeof *f->item)};
+    w->passages = &(struct passages){.out = f};
     said_feed(w, &(struct said_source){.process = 1, .output = 1}, text, strlen(text));
     said_end(w);
     details_choose(f, w, &(struct endings){0});
@@ -308,6 +309,9 @@ bool failure_is_go_test(const struct store_process *p)
 
 void failure_fini(struct failure *f)
 {
+    for (size_t i = 0; i < f->passages; i++)
+        passage_destroy(f->passage[i]);
+    free((void *)f->passage);
     free(f->go_roles);
     free(f->further);
     free(f->mistaken);

@@ -191,7 +191,9 @@ struct failure {
     bool is_ended_after_tests; /* by a time limit or a signal; that is the last step */
     struct failure_race *race;
     struct failure_leak *leak; /* A report need not be a failure: hang/leak.h */
-    size_t leaks;
+    size_t races, leaks;
+    struct passage **passage; /* failure/passage.h. A run has none, since they grow with its output. */
+    size_t passages;
     struct failure_panic *panic; /* in the order in which they were printed */
     size_t panics;
     struct failure_thread *thread; /* failure/threads.h */
@@ -214,7 +216,7 @@ bool failure_read(struct failure *f, struct store *s, const struct store_process
                   struct drd_error *e);
 bool failure_read_by(struct failure *f, struct store *s, const struct store_process *process, size_t count,
                      unsigned former, struct drd_error *e);
-/* The same for the output of one process that failed. */
+/* The same for the output of one process that failed, or for what a report has of one test. */
 void failure_read_text(struct failure *f, const char *text);
 void failure_fini(struct failure *f);
 /* Runners spell one test in several ways: "TestRing.test_a", "ring.py::TestRing::test_a". */

@@ -110,6 +110,9 @@ enum grammar_action {
     DO_ERLANG = 1 << 25,   /* the message is an Erlang term, which may hold a stack */
     DO_NEW = 1 << 26,      /* earlier releases did not have this row, so their fingerprints are made without it */
     DO_DRIVER = 1 << 27,   /* the test was a child of this process */
+    DO_REASON = 1 << 28,   /* testify's own words begin after the colon ... */
+    DO_REMARK = 1 << 29,   /* ... or the author's ... */
+    DO_ASIDE = 1 << 30,    /* ... or what only repeats the test or its values */
 };
 
 #define WEIGHT_GO_LINE 85

@@ -157,6 +157,15 @@ struct retried {
     uint64_t first_start, last_start;
 };
 
+/* What passage.c knows between two lines. */
+struct passages {
+    struct failure *out;
+    struct passage *message, *dump, *exception; /* that the next line may continue; each may be NULL */
+    unsigned heading, label;                    /* of `message`: the actions of its first row and its latest label */
+    size_t indent;                              /* of its first line */
+    char previous[LINES_LONGEST + 1], tabbed[LINES_LONGEST + 2];
+};
+
 struct said {
     int harmless_signal; /* A shell's notices of it are skipped. 0: none */
     struct frame_owners owners;
@@ -187,6 +196,7 @@ struct said {
     struct failure_race *race; /* room for FAILURE_ITEMS, or NULL */
     struct failure_leak *leak; /* the same */
     size_t races, leaks;
+    struct passages *passages; /* NULL: none are collected */
     uint64_t shapes[SHAPES / 64]; /* of lines that were seen, by hash */
     struct voice voice[VOICES];
     struct lines lines[3]; /* by output */
@@ -215,6 +225,15 @@ struct said {
 struct voice *said_voice(struct said *w, const char *name);
 /* `whole`: the line with what a collector of logs put in front; `line` itself where there is nothing. */
 void said_line(struct said *w, struct voice *v, int output, const char *line, const char *whole);
+/* The first row of this state that the line fits, or NULL. It changes nothing. */
+const struct grammar_row *said_row(const struct said *w, enum grammar_state state, const char *line, struct match *m);
+/* "pkg.SomeError: text", "AssertionError [ERR_ASSERTION]: text": `whole` is set to what is to be quoted. Of an
+ * assertion's class nobody needs the name. With `any` the class may be called anything, as Python's. */
+bool said_class_read(const char *line, bool any, struct match_text *whole, bool *is_assertion);
+
+/* passage.c */
+void passage_see(struct said *w, const char *line);
+void passage_destroy(struct passage *p);
 
 /* told.c: a test that failed, as a report tells it. */
 void told_take(struct said *w, const struct report_case *c);

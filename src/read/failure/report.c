@@ -4,6 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+
+#include "results/xml_report.h"
 
 #define HELD_MOST 16 /* bytes that tell whether a line begins a document */
 
@@ -21,7 +24,9 @@ struct report {
     uint64_t event, time; /* of its first byte */
     unsigned depth;       /* of brackets that are open */
     bool in_string, is_escaped;
-    struct report_xml *xml;
+    struct xml_report xml;
+    XML_Index fed; /* bytes that it has got */
+    const struct report_sink *sink;
 };
 
 struct report *report_create(void)
@@ -33,7 +38,7 @@ void report_destroy(struct report *r)
 {
     if (!r)
         return;
-    report_xml_destroy(r->xml);
+    xml_report_fini(&r->xml);
     free(r->held);
     free(r);
 }
@@ -88,6 +93,57 @@ static bool is_json(char c)
     return known[(unsigned char)c];
 }
 
+static void text_add(struct buffer *to, const struct buffer *text)
+{
+    buffer_add(to, text->data, MIN(text->length, REPORT_TEXT - to->length));
+}
+
+/* The first failure of a test is told. Fingerprints were never made from retries, or from TestNG's XML. */
+static void case_take(void *context, const struct xml_report *x)
+{
+    const struct report *r = context;
+    const struct xml_case *c = &x->test;
+    const struct xml_part *failure = c->part;
+    while (failure < c->part + c->parts && failure->kind != XML_FAILURE)
+        failure++;
+    struct report_case told = {.line = c->line};
+    report_name(told.test, c->class, c->name);
+    if (failure == c->part + c->parts || x->writer == XML_TESTNG || !*told.test)
+        return;
+
+    struct buffer message = {0}, text = {0}, output = {0};
+    text_add(&message, &failure->message);
+    text_add(&text, &failure->text);
+    for (size_t i = 0; i < c->parts; i++) {
+        if (c->part[i].kind == XML_OUTPUT)
+            text_add(&output, &c->part[i].text);
+    }
+    memcpy(told.file, c->file, sizeof told.file);
+    told.message = buffer_text(&message);
+    told.text = buffer_text(&text);
+    told.output = buffer_text(&output);
+    r->sink->failed(r->sink->context, &told, r->event, r->time);
+    free(message.data);
+    free(text.data);
+    free(output.data);
+}
+
+/* Returns how many of the bytes belong to the document. What follows it is text again. */
+static size_t feed_xml(struct report *r, const char *data, size_t length)
+{
+    const XML_Index before = r->fed;
+    r->fed += (XML_Index)length;
+    if (XML_Parse(r->xml.parser, data, (int)length, XML_FALSE) == XML_STATUS_OK)
+        return length;
+
+    XML_Index end = XML_GetCurrentByteIndex64(r->xml.parser);
+    if (XML_GetErrorCode(r->xml.parser) == XML_ERROR_ABORTED)
+        end += (XML_Index)XML_GetCurrentByteCount64(r->xml.parser);
+    xml_report_fini(&r->xml);
+    r->state = AT_LINE;
+    return end >= before && end < r->fed ? (size_t)(end - before) : length;
+}
+
 static size_t feed_text(struct report *r, const struct report_sink *sink, const char *data, size_t length,
                         uint64_t event, uint64_t time)
 {
@@ -122,11 +178,12 @@ static size_t feed_start(struct report *r, const struct report_sink *sink, const
         return 0;
     }
     if (begins_xml(r->held, r->length)) {
-        bool is_over = false;
-        r->xml = report_xml_create(sink, r->event, r->time);
+        r->xml = (struct xml_report){.take = case_take, .context = r, .is_embedded = true};
+        xml_report_begin(&r->xml, NULL);
+        r->sink = sink;
+        r->fed = 0;
         r->state = IN_XML;
-        if (r->xml)
-            report_xml_feed(r->xml, r->held, r->length, &is_over);
+        feed_xml(r, r->held, r->length);
         r->length = 0;
     } else if (*data == '\n' || r->length == HELD_MOST) {
         let_go(r, sink);
@@ -170,18 +227,6 @@ static size_t feed_json(struct report *r, const struct report_sink *sink, const 
     return taken;
 }
 
-static size_t feed_xml(struct report *r, const char *data, size_t length)
-{
-    bool is_over = true;
-    size_t taken = r->xml ? report_xml_feed(r->xml, data, length, &is_over) : 0;
-    if (!is_over)
-        return taken;
-    report_xml_destroy(r->xml);
-    r->xml = NULL;
-    r->state = AT_LINE;
-    return taken;
-}
-
 void report_feed(struct report *r, const struct report_sink *sink, const char *data, size_t length, uint64_t event,
                  uint64_t time)
 {
@@ -206,8 +251,7 @@ void report_feed(struct report *r, const struct report_sink *sink, const char *d
 void report_end(struct report *r, const struct report_sink *sink)
 {
     let_go(r, sink);
-    report_xml_destroy(r->xml);
-    r->xml = NULL;
+    xml_report_fini(&r->xml);
     r->state = AT_LINE;
 }
 

@@ -38,13 +38,6 @@ void report_end(struct report *r, const struct report_sink *sink);
 /* report_json.c: calls sink->failed for each test in the document that failed. False: it is no report of tests. */
 bool report_json_read(const char *text, size_t length, const struct report_sink *sink, uint64_t event, uint64_t time);
 
-/* report_xml.c */
-struct report_xml;
-struct report_xml *report_xml_create(const struct report_sink *sink, uint64_t event, uint64_t time);
-void report_xml_destroy(struct report_xml *x);
-/* How many of the bytes belong to the document. `*is_over`: it has ended, or is none. */
-size_t report_xml_feed(struct report_xml *x, const char *data, size_t length, bool *is_over);
-
 /* "LeaseTest" and "renews" are "LeaseTest.renews"; a class without a name of its own says nothing. */
 void report_name(char out[256], const char *class, const char *name);
 

@@ -6,6 +6,7 @@
 
 #include "failure/frames.h"
 #include "failure/go_signal.h"
+#include "failure/passage.h"
 #include "log/line.h"
 #include "results/prefix.h"
 #include "util/state_marker.h"
@@ -18,8 +19,7 @@
 #define SURE 84
 #define INDENT 4 /* blanks: logs put fewer between a time and their text */
 
-#define JAVA_HEADING_END " ms <<< FAILURE!" /* DrdMain.java prints both. */
-#define JAVA_SUMMARY "Summary: "
+#define JAVA_SUMMARY "Summary: " /* DrdMain.java prints it below its heading. */
 
 /* ---- setting up ---- */
 
@@ -87,16 +87,25 @@ void said_destroy(struct said *w)
 
 /* ---- rows ---- */
 
-static const struct row *find_row(const struct said *w, enum grammar_state state, const char *line, struct match *m)
+static const struct row *find_row(const struct said *w, enum grammar_state state, const char *line,
+                                  const struct match_pairs *pairs, struct match *m)
 {
     for (size_t i = w->begin[state]; i < w->begin[state + 1]; i++) {
         const struct row *r = &w->row[i];
         if (w->words.is_old && (r->grammar->action & DO_NEW))
             continue;
-        if (match_literal_in(&r->literal, &w->pairs, line) && match_line(r->grammar->pattern, line, m))
+        if (match_literal_in(&r->literal, pairs, line) && match_line(r->grammar->pattern, line, m))
             return r;
     }
     return NULL;
+}
+
+const struct grammar_row *said_row(const struct said *w, enum grammar_state state, const char *line, struct match *m)
+{
+    struct match_pairs pairs;
+    match_pairs_of(line, &pairs);
+    const struct row *r = find_row(w, state, line, &pairs, m);
+    return r ? r->grammar : NULL;
 }
 
 static void act_on_test(struct said *w, struct voice *v, unsigned action, const struct match *m)
@@ -233,7 +242,7 @@ static bool read_indented(struct said *w, struct voice *v, int output, const cha
 {
     struct match m;
     const char *text = line + strspn(line, " ");
-    const struct row *r = text > line ? find_row(w, IN_ANY, text, &m) : NULL;
+    const struct row *r = text > line ? find_row(w, IN_ANY, text, &w->pairs, &m) : NULL;
     bool is_sure = r && (r->grammar->action & DO_FIND) && r->grammar->weight >= SURE &&
                    (r->grammar->kind == FAILURE_PANIC || r->grammar->kind == FAILURE_SANITIZER);
     if (!is_sure)
@@ -250,9 +259,9 @@ static bool read_rows(struct said *w, struct voice *v, int output, const char *l
     struct match m;
     for (unsigned again = 0; again < AGAIN_MOST; again++) {
         const enum grammar_state state = v->state[output];
-        const struct row *r = state == IN_ANY ? NULL : find_row(w, state, line, &m);
+        const struct row *r = state == IN_ANY ? NULL : find_row(w, state, line, &w->pairs, &m);
         if (!r)
-            r = find_row(w, IN_ANY, line, &m);
+            r = find_row(w, IN_ANY, line, &w->pairs, &m);
         if (!r)
             return read_indented(w, v, output, line);
         bool is_other = (r->grammar->action & DO_ONCE) && v->open && v->open->item.event != w->from.event;
@@ -294,9 +303,7 @@ static size_t name_length(const char *p)
     return length;
 }
 
-/* "pkg.SomeError: text", "AssertionError [ERR_ASSERTION]: text": `whole` is set to what is to be quoted. Of an
- * assertion's class nobody needs the name. With `any` the class may be called anything, as Python's. */
-static bool read_class(const char *line, bool any, struct match_text *whole, bool *is_assertion)
+bool said_class_read(const char *line, bool any, struct match_text *whole, bool *is_assertion)
 {
     const char *p = line + strspn(line, " \t");
     size_t length = name_length(p);
@@ -342,7 +349,7 @@ static bool read_exception(struct said *w, struct voice *v, int output, const ch
         size_t length = strlen(causes[i]);
         if (strncmp(line, causes[i], length) != 0)
             continue;
-        if (v->open && i < 2 && read_class(line + length, false, &m.message, &is_assertion)) {
+        if (v->open && i < 2 && said_class_read(line + length, false, &m.message, &is_assertion)) {
             found_join(v, ", caused by ", m.message.at, m.message.length);
             v->open->is_near = true; /* the frames below are of the cause */
             v->open->item.stack.frames = 0;
@@ -362,8 +369,8 @@ static bool read_exception(struct said *w, struct voice *v, int output, const ch
         line += strspn(line, " ");
         break;
     }
-    if (!read_class(line, is_announced_class(v, line), &m.message, &is_assertion)) {
-        const bool is_other_class = thread.at && read_class(line, true, &m.message, &is_assertion);
+    if (!said_class_read(line, is_announced_class(v, line), &m.message, &is_assertion)) {
+        const bool is_other_class = thread.at && said_class_read(line, true, &m.message, &is_assertion);
         if (!is_other_class || !runtimes_use_new_words(w))
             return false;
     }
@@ -425,7 +432,7 @@ static bool read_traceback(struct said *w, struct voice *v, int output, const ch
     if (isspace((unsigned char)*line) || !*line)
         return true; /* the source */
     m = (struct match){.line = 0};
-    if (!read_class(line, true, &m.message, &is_assertion))
+    if (!said_class_read(line, true, &m.message, &is_assertion))
         return false;
     v->in_traceback = false;
     int weight = v->after_log[output] ? WEIGHT_CAUGHT : v->test[0] ? 90 : 84;
@@ -689,6 +696,8 @@ static void take_line(void *context, const struct lines *lines, const char *line
     line = java_summary_apply(w, line);
     if (!line || line_is_state(line))
         return;
+    if (w->passages)
+        passage_see(w, line);
 
     w->from.event = lines->event;
     w->from.time = lines->time;

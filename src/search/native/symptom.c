@@ -13,20 +13,6 @@
 
 #define REPORTS_MOST 200
 
-void site_set(struct site *site, const char *path, unsigned line, const char *function)
-{
-    const char *name = text_base_name(path);
-    const char *backslash = strrchr(name, '\\');
-    *site = (struct site){.line = line};
-    text_copy(backslash ? backslash + 1 : name, site->file, sizeof site->file);
-    text_copy(function, site->function, sizeof site->function);
-}
-
-bool site_is(const struct site *a, const struct site *b)
-{
-    return a->line == b->line && text_is(a->file, b->file);
-}
-
 void reading_add(struct reading *r, const struct sign *sign)
 {
     struct symptom *s = r->out;

@@ -1,5 +1,4 @@
 /* The first failure of each Go test, among the messages that it printed with t.Log and t.Error. */
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,13 +6,12 @@
 #include "failure/grammar.h"
 #include "log/words.h"
 #include "native/symptom_internal.h"
-#include "results/lines.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define BLANKS " \t"
 #define RECOVERED "test panicked: "           /* by a suite of testify */
 #define TEMPORARY "TempDir RemoveAll cleanup" /* by the package testing */
+#define GO_RACE_NOTICE "race detected during execution"
 #define FLAT_MOST 2048
 #define SEARCHES_MOST 300 /* for the lines of a report, since each one searches the test's source */
 #define SHOWN_LINES 3     /* More lines below a complete sentence are a dump. */
@@ -30,267 +28,133 @@ enum rank {
     RANK_FAILURE,
 };
 
-/* "FILE:LINE: TEXT" and the lines below it. */
-struct block {
-    struct site at;
-    const char *first; /* the text on its first line */
-    char *const *more;
-    size_t lines;    /* of `more` */
-    bool is_bare;    /* It begins with testify's trace. Old versions erase the line above that, and excerpts omit it. */
+struct message {
+    const struct passage *passage;
+    struct site at;  /* with its standing */
     bool may_be_log; /* although its rank is RANK_FAILURE */
     struct go_rating rating;
     enum rank rank;
 };
 
-struct message {
-    char *text; /* its lines, without indentation and testify's labels */
-    char flat[FLAT_MOST];
-    char error[128], remark[512];
-    bool is_testify;
-    struct site frame[2]; /* of testify's trace: the outermost in a test file, and the one that it calls */
+/* Of testify's trace; all zeros where the message has no such frame. */
+struct trace {
     struct site innermost;
+    struct site outer, called; /* the outermost frame in a test file, and the one that it calls */
 };
 
-/* ---- blocks ---- */
-
-static size_t indent_of(const char *line)
+static struct trace trace_of(const struct passage *p)
 {
-    size_t columns = 0;
-    for (; *line && strchr(BLANKS, *line); line++)
-        columns += *line == '\t' ? 8 : 1;
-    return columns;
-}
-
-/* Reads "FILE.go:LINE", and returns the rest. NULL: the text starts differently. A helper that runs in a goroutine of
- * its own has a line of the runtime's assembly as its caller. */
-static const char *place_read(const char *text, struct site *site)
-{
-    const char *extension = text_starts(text, "asm_") ? ".s:" : ".go:";
-    const char *end = memmem(text, strcspn(text, BLANKS), extension, strlen(extension));
-    const char *number = end && end > text ? end + strlen(extension) : "";
-    if (!isdigit((unsigned char)*number))
-        return NULL;
-
-    char *rest;
-    char *path = xstrndup(text, (size_t)(number - 1 - text));
-    site_set(site, path, (unsigned)strtoul(number, &rest, 10), "");
-    free(path);
-    return rest;
-}
-
-/* GitHub marks such a line as an error, and a pasted line may have lost its indentation. */
-static bool heading_read(const char *line, struct block *b)
-{
-    static const char *const marks[] = {"##[error]", "Error: "};
-    static const char trace[] = "Error Trace:";
-    const char *text = line + strspn(line, BLANKS);
-    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
-        text += text_starts(text, marks[i]) ? strlen(marks[i]) : 0;
-
-    *b = (struct block){.first = text, .is_bare = text_starts(text, trace)};
-    if (b->is_bare)
-        return place_read(text + strlen(trace) + strspn(text + strlen(trace), BLANKS), &b->at) != NULL;
-    const char *rest = place_read(text + strspn(text, BLANKS), &b->at);
-    if (!rest || *rest != ':' || !strchr(BLANKS, rest[1]) || (text == line && !text_ends(b->at.file, "_test.go")))
-        return false;
-    b->first = rest + 1 + strspn(rest + 1, BLANKS);
-    return true;
-}
-
-static bool continues(const struct block *b, const char *heading, const char *line)
-{
-    struct block other;
-    const char *text = line + strspn(line, BLANKS);
-    const size_t indent = indent_of(heading + (text_starts(heading, "##[error]") ? strlen("##[error]") : 0));
-    if (text_starts(text, "--- FAIL") || text_starts(text, "=== ") || text_is(text, "FAIL"))
-        return false;
-    if (indent_of(line) > indent && !(b->is_bare && text_starts(text, "Error Trace:")))
-        return true;
-    const bool is_heading = heading_read(line, &other);
-    if (b->is_bare)
-        return !is_heading && (indent_of(line) || !indent);
-    return !*b->first && (is_heading ? other.is_bare : !indent);
-}
-
-static bool block_next(const struct lines_list *l, size_t *at, struct block *b)
-{
-    while (*at < l->count && !heading_read(l->line[*at], b))
-        ++*at;
-    if (*at == l->count)
-        return false;
-
-    const char *heading = l->line[(*at)++];
-    b->more = l->line + *at;
-    for (; *at < l->count && continues(b, heading, l->line[*at]); ++*at)
-        b->lines++;
-    return true;
-}
-
-/* ---- messages ---- */
-
-static void flat_add(char *flat, size_t size, const char *text)
-{
-    size_t used = strlen(flat);
-    for (bool is_apart = true; *text && used + 2 < size; text++) {
-        const bool is_blank = isspace((unsigned char)*text);
-        if (!is_blank && is_apart && used)
-            flat[used++] = ' ';
-        if (!is_blank)
-            flat[used++] = *text;
-        is_apart = is_blank;
-    }
-    flat[used] = '\0';
-}
-
-enum field { FIELD_TEXT, FIELD_TRACE, FIELD_ERROR, FIELD_REMARK, FIELD_SKIPPED };
-
-/* Moves `*text` past a label of testify. The diff repeats the values that precede it. */
-static enum field field_of(const char **text, enum field field)
-{
-    static const struct {
-        const char *label;
-        enum field field;
-    } labels[] = {{"Error Trace:", FIELD_TRACE},
-                  {"Error:", FIELD_ERROR},
-                  {"Messages:", FIELD_REMARK},
-                  {"Test:", FIELD_SKIPPED},
-                  {"Diff:", FIELD_SKIPPED},
-                  {"listA:", FIELD_SKIPPED},
-                  {"extra elements in list", FIELD_SKIPPED}};
-    for (size_t i = 0; i < (field == FIELD_TEXT ? 1 : sizeof labels / sizeof *labels); i++) {
-        if (!text_starts(*text, labels[i].label))
-            continue;
-        *text += strlen(labels[i].label);
-        *text += strspn(*text, BLANKS);
-        return labels[i].field;
-    }
-    return field;
-}
-
-static void message_make(const struct block *b, struct message *m)
-{
-    size_t size;
-    struct site inner = {0};
-    enum field field = FIELD_TEXT;
-    *m = (struct message){0};
-    FILE *out = xopen_memstream(&m->text, &size);
-    for (size_t i = 0; i <= b->lines; i++) {
-        struct site frame;
-        const char *text = i ? b->more[i - 1] + strspn(b->more[i - 1], BLANKS) : b->first;
-        field = field_of(&text, field);
-        m->is_testify = field != FIELD_TEXT;
-        if (field == FIELD_TRACE && place_read(text, &frame)) {
-            if (text_ends(frame.file, "_test.go"))
-                memcpy(m->frame, (struct site[]){frame, inner}, sizeof m->frame);
-            m->innermost = inner.line ? m->innermost : frame;
-            inner = frame;
+    struct trace t = {0};
+    for (size_t i = 0; p->is_of_testify && i < p->stack->frames; i++) {
+        const struct passage_frame *frame = &p->stack->frame[i];
+        t.innermost = p->stack->frame->site;
+        if (text_ends(frame->site.file, "_test.go")) {
+            t.outer = frame->site;
+            t.called = i ? frame[-1].site : (struct site){0};
         }
-        if (field == FIELD_TRACE || field == FIELD_SKIPPED || !*text)
-            continue;
-
-        fprintf(out, m->is_testify ? "%s " : "%s\n", text);
-        flat_add(m->flat, sizeof m->flat, text);
-        if (field == FIELD_ERROR)
-            flat_add(m->error, sizeof m->error, text);
-        if (field == FIELD_REMARK)
-            flat_add(m->remark, sizeof m->remark, text);
     }
-    fclose(out);
+    return t;
 }
 
 /* ---- which message is the failure ---- */
 
-static enum go_role role_find(struct reading *r, const char *test, const struct message *m, struct site *at,
+static enum go_role role_find(struct reading *r, const char *test, const struct passage *p, struct site *at,
                               bool may_be_stale)
 {
+    char text[FLAT_MOST], error[128], remark[512];
+    passage_text_flatten(&p->text, text, sizeof text);
+    passage_text_flatten(&p->error, error, sizeof error);
+    passage_text_flatten(&p->remark, remark, sizeof remark);
     struct source_file *f = sources_open(&r->sources, at->file);
+    const struct trace trace = trace_of(p);
     const struct go_message asked = {.test = test,
-                                     .text = m->flat,
-                                     .error = m->is_testify ? m->error : NULL,
-                                     .remark = m->remark,
-                                     .is_direct = site_is(&m->innermost, at),
+                                     .text = text,
+                                     .error = p->is_of_testify ? error : NULL,
+                                     .remark = remark,
+                                     .is_direct = site_is(&trace.innermost, at),
                                      .may_be_stale = may_be_stale};
     if (!f && text_ends(at->file, "_test.go"))
         at->standing = STANDING_GONE;
     return f ? go_message_find(&r->sources, f, &asked, at) : ROLE_UNKNOWN;
 }
 
-static void block_rate(struct reading *r, const char *test, bool may_be_stale, const struct block *best,
-                       struct block *b)
+static struct message message_rate(struct reading *r, const char *test, bool may_be_stale, const struct site *best,
+                                   const struct passage *p)
 {
-    struct message m;
     struct log_line log;
-    struct go_line l = {b->at.file, b->at.line, b->first, ROLE_UNKNOWN};
+    struct message m = {.passage = p, .at = p->at};
+    struct go_line l = {p->at.file, p->at.line, p->first, ROLE_UNKNOWN};
+    if (p->kind != PASSAGE_GO_MESSAGE || text_starts(l.text, GO_RACE_NOTICE))
+        return m;
     const bool is_in_test = text_ends(l.file, "_test.go");
     const bool is_harmless =
         go_line_role(&l) == ROLE_LOG ? !text_starts(l.text, "ERROR ") : !go_line_rate(&l, NULL, &log).weight;
-    if ((is_harmless && !is_in_test) || text_starts(l.text, "race detected during execution"))
-        return;
+    if (is_harmless && !is_in_test)
+        return m;
 
-    message_make(b, &m);
+    char flat[FLAT_MOST];
+    passage_text_flatten(&p->text, flat, sizeof flat);
     const bool may_search = may_be_stale && r->searches++ < SEARCHES_MOST;
-    l.role = m.is_testify ? ROLE_FAILURE : role_find(r, test, &m, &b->at, may_search);
+    l.role = p->is_of_testify ? ROLE_FAILURE : role_find(r, test, p, &m.at, may_search);
     l.role = go_line_role(&l);
-    b->rating = go_line_rate(&l, &(struct go_line){best->at.file, .line = best->at.line}, &log);
-    const bool is_wrong = log_sounds_wrong(m.flat) || failure_names_leak(m.flat);
-    free(m.text);
+    m.rating = go_line_rate(&l, &(struct go_line){best->file, .line = best->line}, &log);
+    const bool is_wrong = log_sounds_wrong(flat) || failure_names_leak(flat);
 
-    b->may_be_log = l.role == ROLE_FAILURE_OR_STALE && !is_wrong;
-    if (b->rating.weight == WEIGHT_GO_FAILURE)
-        b->rank = RANK_FAILURE;
-    else if (b->rating.weight < WEIGHT_GO_LINE)
-        b->rank = b->rating.weight ? RANK_LOG : RANK_NONE;
+    m.may_be_log = l.role == ROLE_FAILURE_OR_STALE && !is_wrong;
+    if (m.rating.weight == WEIGHT_GO_FAILURE)
+        m.rank = RANK_FAILURE;
+    else if (m.rating.weight < WEIGHT_GO_LINE)
+        m.rank = m.rating.weight ? RANK_LOG : RANK_NONE;
     else if (is_in_test)
-        b->rank = is_wrong ? RANK_WRONG : RANK_UNKNOWN;
+        m.rank = is_wrong ? RANK_WRONG : RANK_UNKNOWN;
     else
-        b->rank = is_wrong ? RANK_WRONG_FOREIGN : RANK_FOREIGN;
+        m.rank = is_wrong ? RANK_WRONG_FOREIGN : RANK_FOREIGN;
+    return m;
 }
 
 struct choice {
-    struct block best;
-    struct block rival; /* It may be the failure instead. */
+    struct message best;
+    struct message rival; /* It may be the failure instead. */
 };
 
-static void choice_update(struct choice *c, const struct block *b)
+static void choice_update(struct choice *c, const struct message *m)
 {
-    const bool is_repeated = site_is(&b->at, &c->best.at);
+    const bool is_repeated = site_is(&m->at, &c->best.at);
     if (c->best.rank == RANK_FAILURE) {
-        c->best = b->rank == RANK_FAILURE && !b->may_be_log ? *b : c->best;
-    } else if (!go_rating_replaces(c->best.rating, b->rating)) {
-        const bool is_in_test = b->rank == RANK_UNKNOWN || b->rank == RANK_WRONG;
-        const bool is_rival = is_in_test || b->rank == c->best.rank;
-        c->rival = is_rival && b->rank >= RANK_UNKNOWN && b->rank >= c->rival.rank && !is_repeated ? *b : c->rival;
-    } else if (b->rank) {
-        const enum rank doubted = b->rank == RANK_WRONG_FOREIGN ? RANK_UNKNOWN : RANK_WRONG;
+        c->best = m->rank == RANK_FAILURE && !m->may_be_log ? *m : c->best;
+    } else if (!go_rating_replaces(c->best.rating, m->rating)) {
+        const bool is_in_test = m->rank == RANK_UNKNOWN || m->rank == RANK_WRONG;
+        const bool is_rival = is_in_test || m->rank == c->best.rank;
+        c->rival = is_rival && m->rank >= RANK_UNKNOWN && m->rank >= c->rival.rank && !is_repeated ? *m : c->rival;
+    } else if (m->rank) {
+        const enum rank doubted = m->rank == RANK_WRONG_FOREIGN ? RANK_UNKNOWN : RANK_WRONG;
         if (!is_repeated)
-            c->rival = c->best.rank >= doubted ? c->best : (struct block){.rank = RANK_NONE};
-        c->best = *b;
+            c->rival = c->best.rank >= doubted ? c->best : (struct message){.rank = RANK_NONE};
+        c->best = *m;
     }
 }
 
 /* Whether this checkout explains each message of a test file at its own line, and one of them fails. Such a report is
  * read exactly as a run is. */
-static bool fits_checkout(struct reading *r, const char *test, const struct lines_list *l)
+static bool fits_checkout(struct reading *r, const char *test, const struct failure *f)
 {
     bool has_failure = false;
-    struct block b;
-    for (size_t at = 0; block_next(l, &at, &b);) {
-        block_rate(r, test, false, &b, &b);
-        if (b.rank == RANK_UNKNOWN || b.rank == RANK_WRONG)
+    for (size_t i = 0; i < f->passages; i++) {
+        const enum rank rank = message_rate(r, test, false, &f->passage[i]->at, f->passage[i]).rank;
+        if (rank == RANK_UNKNOWN || rank == RANK_WRONG)
             return false;
-        has_failure |= b.rank == RANK_FAILURE;
+        has_failure |= rank == RANK_FAILURE;
     }
     return has_failure;
 }
 
-static struct choice choose(struct reading *r, const char *test, const struct lines_list *l)
+static struct choice choose(struct reading *r, const char *test, const struct failure *f)
 {
-    const bool may_be_stale = r->is_report && !fits_checkout(r, test, l);
+    const bool may_be_stale = r->is_report && !fits_checkout(r, test, f);
     struct choice c = {0};
-    struct block b;
-    for (size_t at = 0; (c.best.rank != RANK_FAILURE || c.best.may_be_log) && block_next(l, &at, &b);) {
-        block_rate(r, test, may_be_stale, &c.best, &b);
-        choice_update(&c, &b);
+    for (size_t i = 0; i < f->passages && (c.best.rank != RANK_FAILURE || c.best.may_be_log); i++) {
+        const struct message m = message_rate(r, test, may_be_stale, &c.best.at, f->passage[i]);
+        choice_update(&c, &m);
     }
     return c;
 }
@@ -298,28 +162,29 @@ static struct choice choose(struct reading *r, const char *test, const struct li
 /* ---- signs ---- */
 
 /* Two assertions in a helper that calls t.Helper() are two checks too. A stale line there tells nothing. */
-static void assertion_set(struct reading *r, const char *test, const struct message *m, struct sign *sign)
+static void assertion_set(struct reading *r, const char *test, const struct passage *p, struct sign *sign)
 {
-    struct site inner = m->innermost;
+    struct site inner = trace_of(p).innermost;
     if (r->is_report)
-        role_find(r, test, m, &inner, true);
+        role_find(r, test, p, &inner, true);
     if (!r->is_report || inner.standing == STANDING_CURRENT)
         sign->caller = inner;
 }
 
 /* Two calls of a helper that lacks t.Helper() are two checks, and testify's trace tells them apart. */
-static void caller_set(struct reading *r, const char *test, struct message *m, struct sign *sign)
+static void caller_set(struct reading *r, const char *test, const struct passage *p, struct sign *sign)
 {
-    if (site_is(m->frame, &sign->at) && !site_is(&m->innermost, &sign->at))
-        assertion_set(r, test, m, sign);
-    if (site_is(m->frame, &sign->at) || !m->frame[0].line)
+    const struct trace trace = trace_of(p);
+    if (site_is(&trace.outer, &sign->at) && !site_is(&trace.innermost, &sign->at))
+        assertion_set(r, test, p, sign);
+    if (site_is(&trace.outer, &sign->at) || !trace.outer.line)
         return;
-    sign->caller = m->frame[0];
+    sign->caller = trace.outer;
 
     const struct source_file *outer = r->is_report ? sources_open(&r->sources, sign->caller.file) : NULL;
-    const struct source_file *inner = outer ? sources_open(&r->sources, m->frame[1].file) : NULL;
-    const bool is_at_check = m->frame[1].line == sign->at.line && sign->at.now;
-    const char *line = inner ? source_line(inner->text, is_at_check ? sign->at.now : m->frame[1].line) : NULL;
+    const struct source_file *inner = outer ? sources_open(&r->sources, trace.called.file) : NULL;
+    const bool is_at_check = trace.called.line == sign->at.line && sign->at.now;
+    const char *line = inner ? source_line(inner->text, is_at_check ? sign->at.now : trace.called.line) : NULL;
     const struct source_function *helper = line ? source_function_at(inner, (size_t)(line - inner->text)) : NULL;
     if (!helper)
         return;
@@ -330,79 +195,87 @@ static void caller_set(struct reading *r, const char *test, struct message *m, s
     free(call);
 }
 
-static void sign_add(struct reading *r, const char *test, const struct block *b, enum sign_trust trust, uint32_t rival)
+static void sign_add(struct reading *r, const char *test, const struct message *m, enum sign_trust trust,
+                     uint32_t rival)
 {
-    struct message m;
-    struct sign sign = {.kind = SIGN_CHECK, .trust = trust, .at = b->at, .rival = rival};
-    message_make(b, &m);
-    char *heading = xstrndup(m.text, strcspn(m.text, "\n"));
-    if (failure_names_leak(heading) && strstr(m.text, "created by ")) {
-        go_leak_read(r, test, m.text);
+    const struct passage *p = m->passage;
+    const char *text = passage_text(&p->text);
+    struct sign sign = {.kind = SIGN_CHECK, .trust = trust, .at = m->at, .rival = rival};
+    char *heading = xstrndup(text, strcspn(text, "\n"));
+    if (failure_names_leak(heading) && p->creators.count) {
+        go_leak_add(r, test, heading, p);
     } else if (text_starts(heading, RECOVERED)) {
-        char *crash = xasprintf("panic: %s", m.text + strlen(RECOVERED));
-        go_crash_read(r, test, crash);
+        char *crash = xasprintf("panic: %s", heading + strlen(RECOVERED));
+        go_crash_add(r, test, crash, p);
         free(crash);
     } else {
         /* Old versions of testify lack t.Helper() in some assertions, which then print a line of their own. */
-        if (m.innermost.line && text_starts(b->at.file, "assertion"))
-            sign.at = m.innermost;
+        if (trace_of(p).innermost.line && text_starts(m->at.file, "assertion"))
+            sign.at = trace_of(p).innermost;
         const struct source_file *f = sources_open(&r->sources, sign.at.file);
         if (r->is_report)
-            role_find(r, test, &m, &sign.at, true);
-        caller_set(r, test, &m, &sign);
-        if (text_starts(heading, TEMPORARY) || text_ends(b->at.file, ".s")) /* The line depends on Go's version. */
+            role_find(r, test, p, &sign.at, true);
+        caller_set(r, test, p, &sign);
+        if (text_starts(heading, TEMPORARY) || text_ends(m->at.file, ".s")) /* The line depends on Go's version. */
             sign.at = (struct site){0};
         text_copy(test, sign.test, sizeof sign.test);
-        text_copy(b->lines > SHOWN_LINES && *b->first && !text_ends(heading, ":") ? heading : m.flat, sign.text,
-                  sizeof sign.text);
-        wording_make(m.text, f ? f->text : NULL, &sign.wording);
+        if (p->more_lines > SHOWN_LINES && *p->first && !text_ends(heading, ":"))
+            text_copy(heading, sign.text, sizeof sign.text);
+        else
+            passage_text_flatten(&p->text, sign.text, sizeof sign.text);
+        wording_make(text, f ? f->text : NULL, &sign.wording);
         reading_add(r, &sign);
     }
     free(heading);
-    free(m.text);
-}
-
-static uint32_t block_hash(const struct block *b)
-{
-    struct message m;
-    message_make(b, &m);
-    const uint32_t hash = wording_hash(m.text);
-    free(m.text);
-    return hash;
 }
 
 /* A test may hang after its check has failed. Without -v, Go then never prints the check's message. */
-static void later_hang_read(struct reading *r, const struct failed_test *t)
+static void later_hang_add(struct reading *r, const char *test, const struct passage *crash)
 {
-    const char *timeout = strstr(t->output, "panic: test timed out");
     const size_t before = r->out->signs;
-    if (timeout && go_crash_read(r, t->name, timeout) && r->out->signs > before)
+    if (crash && go_crash_is_hang(crash->first))
+        go_crash_add(r, test, crash->first, crash);
+    if (r->out->signs > before)
         r->out->sign[before].trust = TRUST_ALTERNATIVE;
 }
 
 /* Returns whether the test shows a failure. Its messages below the rank `least` do not count. */
 static bool test_read(struct reading *r, const struct failed_test *t, enum rank least)
 {
-    struct lines_list l = lines_split(t->output, strlen(t->output), false);
-    const struct choice c = choose(r, t->name, &l);
-    const char *leak = strstr(t->output, "goleak: ");
-    const bool has_race = strstr(t->output, "WARNING: DATA RACE") || strstr(t->output, "race detected during exec");
+    struct failure f;
+    failure_read_text(&f, t->output);
+    const struct choice c = choose(r, t->name, &f);
+    const struct passage *leak = failure_passage(&f, PASSAGE_GO_LEAK);
+    const struct passage *crash = failure_passage(&f, PASSAGE_GO_CRASH);
+    const bool has_race = strstr(t->output, GO_RACE_HEADING) || strstr(t->output, GO_RACE_NOTICE);
     if (has_race)
-        go_race_read(r, t->output);
+        go_races_add(r, &f);
 
-    const bool has_crashed = c.best.rank < RANK_FAILURE && go_crash_read(r, t->name, t->output);
+    const bool has_crashed = crash && c.best.rank < RANK_FAILURE;
     const bool has_check = !has_crashed && c.best.rank >= (has_race || leak ? RANK_FAILURE : least);
-    if (has_check)
+    if (has_crashed)
+        go_crash_add(r, t->name, crash->first, crash);
+    else if (has_check)
         sign_add(r, t->name, &c.best, c.best.rank <= RANK_FOREIGN ? TRUST_ONLY_LOG : TRUST_FULL,
-                 c.rival.rank ? block_hash(&c.rival) : 0);
-    else if (leak && !has_crashed)
-        go_leak_read(r, t->name, leak);
+                 c.rival.rank ? wording_hash(passage_text(&c.rival.passage->text)) : 0);
+    else if (leak)
+        go_leak_add(r, t->name, leak->first, leak);
     if (has_check && c.rival.rank)
         sign_add(r, t->name, &c.rival, TRUST_ALTERNATIVE, 0);
     if (has_check && r->is_report)
-        later_hang_read(r, t);
-    lines_list_fini(&l);
+        later_hang_add(r, t->name, crash);
+    failure_fini(&f);
     return has_race || has_crashed || has_check || leak;
+}
+
+void go_crash_read(struct reading *r, const char *test, const char *output)
+{
+    struct failure f;
+    failure_read_text(&f, output);
+    const struct passage *crash = failure_passage(&f, PASSAGE_GO_CRASH);
+    if (crash)
+        go_crash_add(r, test, crash->first, crash);
+    failure_fini(&f);
 }
 
 static bool is_parent(const struct failed_test *parent, const struct failed_test *t)

@@ -2,7 +2,7 @@
 #ifndef DRD_NATIVE_SYMPTOM_INTERNAL_H
 #define DRD_NATIVE_SYMPTOM_INTERNAL_H
 
-#include "failure/failure.h"
+#include "failure/passage.h"
 #include "failure/test_source.h"
 #include "native/symptom.h"
 
@@ -19,18 +19,27 @@ struct reading {
 
 /* Skips a sign that is known already. Signs for which there is no room are dropped. */
 void reading_add(struct reading *r, const struct sign *sign);
-void site_set(struct site *site, const char *path, unsigned line, const char *function);
-bool site_is(const struct site *a, const struct site *b);
 
-/* ---- symptom_go.c, symptom_go_stack.c, symptom_other.c: these add the signs of an output ---- */
+/* ---- symptom_go.c, symptom_other.c: these add the signs of an output ---- */
 
 /* `test` has the failed tests and subtests of a Go program. */
 void go_signs_read(struct reading *r, const struct failed_test *const *test, size_t count);
-/* A panic, a timeout or a deadlock. False: the output has none. */
-bool go_crash_read(struct reading *r, const char *test, const char *output);
-void go_race_read(struct reading *r, const char *output);
-void go_leak_read(struct reading *r, const char *test, const char *message);
+/* The first panic, timeout or deadlock, whichever test it is of. */
+void go_crash_read(struct reading *r, const char *test, const char *output);
 void other_signs_read(struct reading *r, const char *output);
+
+/* ---- symptom_stack.c: the signs that stacks give ---- */
+
+#define GO_RACE_HEADING "WARNING: DATA RACE"
+
+/* `text` is the first line of a panic, a timeout, a deadlock or a leak, and `p` has its goroutines. */
+bool go_crash_is_hang(const char *text);
+void go_crash_add(struct reading *r, const char *test, const char *text, const struct passage *p);
+void go_leak_add(struct reading *r, const char *test, const char *text, const struct passage *p);
+void go_races_add(struct reading *r, const struct failure *f);
+/* The innermost frame of the test's class, and then the test method. Build tools cut stacks in different ways, but all
+ * keep those frames. */
+struct failure_stack java_stack_of(const struct runner_test *t, const struct passage *exception);
 
 /* ---- symptom_name.c ---- */
 

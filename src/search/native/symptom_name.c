@@ -10,17 +10,6 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-static char *command_of(const struct runner_test *t)
-{
-    char *text = NULL;
-    size_t size;
-    FILE *out = xopen_memstream(&text, &size);
-    for (size_t i = 0; i < t->command.count; i++)
-        fprintf(out, "%s%s", i ? " " : "", t->command.word[i]);
-    fclose(out);
-    return text;
-}
-
 /* The sign was chosen with the test's source, which tells a failed check from a line that the test only logs. */
 static struct failure_item item_of(const struct failure *f, const struct sign *sign)
 {
@@ -57,7 +46,7 @@ void symptom_name(struct reading *r, int status, const char *output)
     struct failure_item item = output ? item_of(&f, r->out->sign) : (struct failure_item){0};
     mark_set(r, &item);
 
-    char *command = command_of(t);
+    char *command = words_join(t->command.word, " ");
     char aliases[FINGERPRINT_ALIASES] = "";
     struct verdict_fingerprint name;
     struct fingerprint_output o = {&f,     item.kind ? &item : NULL, t->command.count ? *t->command.word : "", command,

@@ -6,7 +6,6 @@
 
 #include "log/words.h"
 #include "native/symptom_internal.h"
-#include "native/symptom_java.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -143,16 +142,14 @@ static bool says_nothing(const struct reading *r, const char *output, const stru
     return is_harmless || (!item->line && phrase_is_common(phrase));
 }
 
-static void item_read(struct reading *r, const char *output, const struct failure *f, const struct failure_item *item)
+/* `sign` has what the item lacks. */
+static void item_add(struct reading *r, const char *output, const struct failure *f, const struct failure_item *item,
+                     struct sign sign)
 {
-    struct sign sign = {.kind = is_timeout(item->message) ? SIGN_HANG : SIGN_CHECK};
     const struct failure_race *race = failure_race(f, item);
     const struct source_file *source = item->line ? source_of(r, item->file, item->function) : NULL;
-    const bool is_weak = is_only_log(item);
-    if (sign.kind != SIGN_HANG && says_nothing(r, output, item))
-        return;
-
-    sign.trust = is_weak && sign.kind != SIGN_HANG ? TRUST_ONLY_LOG : TRUST_FULL;
+    sign.kind = is_timeout(item->message) ? SIGN_HANG : SIGN_CHECK;
+    sign.trust = is_only_log(item) && sign.kind != SIGN_HANG ? TRUST_ONLY_LOG : TRUST_FULL;
     text_copy(item->message, sign.text, sizeof sign.text);
     if (sign.kind != SIGN_HANG && !race)
         wording_make(item->message, source ? source->text : NULL, &sign.wording);
@@ -174,41 +171,47 @@ static uint32_t class_hash(const char *name)
     return *name ? (uint32_t)XXH3_64bits(name, strlen(name)) | 1 : 0;
 }
 
+static void exception_add(struct reading *r, const char *output, const struct failure *f, const struct passage *p)
+{
+    struct failure_item item = {.kind = FAILURE_EXCEPTION, .stack = java_stack_of(r->test, p)};
+    text_copy(item.stack.frame->file, item.file, sizeof item.file);
+    text_copy(item.stack.frame->function, item.function, sizeof item.function);
+    item.line = item.stack.frame->line;
+    passage_text_flatten(&p->text, item.message, sizeof item.message);
+    if (!*item.message)
+        text_copy(p->first, item.message, sizeof item.message);
+    item_add(r, output, f, &item,
+             (struct sign){
+                 .exception = class_hash(p->first), .is_assertion = p->is_assertion, .lacks_message = p->lacks_message});
+}
+
+/* A report lacks the heading that a run has above the exception. */
 static bool java_sign_read(struct reading *r, const char *output)
 {
-    struct java_failure f;
-    if (!java_failure_read(r->test, output, r->is_report, &f))
-        return false;
-
-    const struct failure_item *item = &f.item;
-    const struct source_file *source = item->line ? source_of(r, item->file, item->function) : NULL;
-    struct sign sign = {.kind = is_timeout(item->message) ? SIGN_HANG : SIGN_CHECK,
-                        .exception = class_hash(f.exception),
-                        .is_assertion = f.is_assertion,
-                        .lacks_message = f.lacks_message};
-    text_copy(item->message, sign.text, sizeof sign.text);
-    if (sign.kind != SIGN_HANG)
-        wording_make(item->message, source ? source->text : NULL, &sign.wording);
-    site_set(&sign.at, item->file, item->line, "");
-    if (source && r->is_report)
-        standing_set(source, output, item->message, &sign.at);
-    caller_set(r, &item->stack, &sign);
-    reading_add(r, &sign);
-    return true;
+    struct failure f;
+    char *text = xasprintf("%s%s", r->is_report ? "test" JAVA_HEADING_END "\n" : "", output);
+    failure_read_text(&f, text);
+    const struct passage *exception = failure_passage(&f, PASSAGE_EXCEPTION);
+    if (exception)
+        exception_add(r, output, &f, exception);
+    const bool has_exception = exception != NULL;
+    failure_fini(&f);
+    free(text);
+    return has_exception;
 }
 
 /* pytest's JUnit report lacks the heading that its output has above a failure. */
 void other_signs_read(struct reading *r, const char *output)
 {
-    if (java_sign_read(r, output))
+    if (r->test->is_jvm && java_sign_read(r, output))
         return;
 
     struct failure f;
     const bool lacks_heading = (strstr(output, "\nE   ") || text_starts(output, "E   ")) && !strstr(output, "____ ");
     char *text = xasprintf("%s%s", lacks_heading ? "____ test ____\n" : "", output);
     failure_read_text(&f, text);
-    if (f.items)
-        item_read(r, text, &f, f.item);
+    if (f.items && (is_timeout(f.item->message) || !says_nothing(r, text, f.item)))
+        item_add(r, text, &f, f.item, (struct sign){0});
     failure_fini(&f);
     free(text);
 }
