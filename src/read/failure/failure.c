@@ -269,17 +269,29 @@ bool failure_read(struct failure *f, struct store *s, const struct store_process
     return failure_read_by(f, s, process, count, 0, e);
 }
 
-void failure_read_text(struct failure *f, const char *text)
+static void read_text(struct failure *f, const char *text, struct passages *passages)
 {
     struct said *w = said_create();
     if (!w)
         out_of_memory(sizeof *w);
     *f = (struct failure){.failed = true, .command.process = 1, .item = xmalloc(FAILURE_ITEMS * sizeof *f->item)};
-    w->passages = &(struct passages){.out = f};
+    w->passages = passages;
     said_feed(w, &(struct said_source){.process = 1, .output = 1}, text, strlen(text));
     said_end(w);
     details_choose(f, w, &(struct endings){0});
     said_destroy(w);
+}
+
+void failure_read_text(struct failure *f, const char *text)
+{
+    read_text(f, text, NULL);
+}
+
+void failure_read_test(struct failure *f, const char *text)
+{
+    char *restored = lines_restore(text, strlen(text));
+    read_text(f, restored, &(struct passages){.out = f});
+    free(restored);
 }
 
 bool failure_pin(const struct failure *f, struct store *s, struct drd_error *e)

@@ -192,7 +192,7 @@ struct failure {
     struct failure_race *race;
     struct failure_leak *leak; /* A report need not be a failure: hang/leak.h */
     size_t races, leaks;
-    struct passage **passage; /* failure/passage.h. A run has none, since they grow with its output. */
+    struct passage **passage; /* failure/passage.h. They grow with the text, so only failure_read_test keeps them. */
     size_t passages;
     struct failure_panic *panic; /* in the order in which they were printed */
     size_t panics;
@@ -216,8 +216,10 @@ bool failure_read(struct failure *f, struct store *s, const struct store_process
                   struct drd_error *e);
 bool failure_read_by(struct failure *f, struct store *s, const struct store_process *process, size_t count,
                      unsigned former, struct drd_error *e);
-/* The same for the output of one process that failed, or for what a report has of one test. */
+/* The same for the output of one process that failed. */
 void failure_read_text(struct failure *f, const char *text);
+/* The same for what one test printed, or what a report has of it. This also keeps the passages. */
+void failure_read_test(struct failure *f, const char *text);
 void failure_fini(struct failure *f);
 /* Runners spell one test in several ways: "TestRing.test_a", "ring.py::TestRing::test_a". */
 bool failure_same_test(const char *a, const char *b);

@@ -196,7 +196,7 @@ struct said {
     struct failure_race *race; /* room for FAILURE_ITEMS, or NULL */
     struct failure_leak *leak; /* the same */
     size_t races, leaks;
-    struct passages *passages; /* NULL: none are collected */
+    struct passages *passages;    /* NULL: none are collected */
     uint64_t shapes[SHAPES / 64]; /* of lines that were seen, by hash */
     struct voice voice[VOICES];
     struct lines lines[3]; /* by output */

@@ -7,7 +7,7 @@
 
 #include "failure/internal.h"
 #include "log/words.h"
-#include "program/helper.h"
+#include "program/owner.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -101,8 +101,7 @@ static void frame_add(struct passage *p, const struct match *m)
     struct passage_frame *frame = ARRAY_ADD(stack->frame, stack->frames);
     char *path = xstrndup(m->file.at, m->file.length);
     frame->function = xstrndup(m->function.at ?: "", m->function.length);
-    frame->is_library = frame_is_library(&(struct frame_owners){0}, m->file, m->function);
-    frame->is_logger = helper_kind(path, frame->function) == HELPER_LOGGER;
+    frame->is_library = owner_is_library(program_owner(NULL, path, frame->function));
     site_set(&frame->site, path, m->line, "");
     site_function_shorten(frame->function, frame->site.function);
     free(path);
@@ -165,9 +164,9 @@ static unsigned heading_read(struct said *w, const char *line, struct site *at, 
     site_set(at, path, m.line, "");
     free(path);
     *first = action == DO_GO_ERROR ? text : text + strlen(text) - m.message.length;
-    const bool may_be_any_file = text != line || action == DO_GO_ERROR;
-    const bool is_assembly = text_starts(at->file, "asm_") && text_ends(at->file, ".s");
-    return text_ends(at->file, may_be_any_file ? ".go" : "_test.go") || (may_be_any_file && is_assembly) ? action : 0;
+    if (text == line && action == DO_GO_LINE) /* A logger begins its lines in this way too. */
+        return text_ends(at->file, "_test.go") ? action : 0;
+    return text_ends(at->file, ".go") || text_starts(at->file, "asm_") ? action : 0;
 }
 
 static bool message_continues(struct said *w, const char *line)
@@ -179,12 +178,16 @@ static bool message_continues(struct said *w, const char *line)
     if (text_starts(text, "--- FAIL") || text_starts(text, "=== ") || text_is(text, "FAIL"))
         return false;
 
+    const size_t indent = indent_of(line);
+    const bool lacks_heading = all->heading == DO_GO_ERROR;
+    if (!lacks_heading && (indent > all->indent || *all->message->first))
+        return indent > all->indent;
+
+    /* The first line is testify's trace, or has no text. A pasted message may then have lost its indentation. */
     const unsigned heading = heading_read(w, line, &at, &first);
-    if (indent_of(line) > all->indent && !(all->heading == DO_GO_ERROR && heading == DO_GO_ERROR))
-        return true;
-    if (all->heading == DO_GO_ERROR)
-        return !heading && (indent_of(line) || !all->indent);
-    return !*all->message->first && (heading ? heading == DO_GO_ERROR : !all->indent);
+    if (!heading)
+        return !all->indent || (lacks_heading && indent);
+    return lacks_heading ? heading == DO_GO_LINE && indent > all->indent : heading == DO_GO_ERROR;
 }
 
 static void message_add(struct said *w, const char *text)
@@ -236,17 +239,23 @@ static bool message_see(struct said *w, const char *line)
     return true;
 }
 
+static bool begins_crash(const struct said *w, const char *line)
+{
+    struct match m;
+    const struct grammar_row *g = said_row(w, IN_ANY, line, &m);
+    return g ? g->next == IN_GO_PANIC && g->kind == FAILURE_PANIC : log_begins_go_dump(line);
+}
+
 /* A panic may print several lines like its first, before its goroutines. */
 static void dump_see(struct said *w, const char *line)
 {
-    struct match m;
     struct passages *all = w->passages;
-    const bool may_begin = line == unindented(line) && !(all->dump && all->dump->kind == PASSAGE_GO_CRASH && !all->dump->stacks);
-    const struct grammar_row *g = may_begin ? said_row(w, IN_ANY, line, &m) : NULL;
-    if (may_begin && (log_begins_go_dump(line) || (g && g->next == IN_GO_PANIC && g->kind == FAILURE_PANIC)))
+    const bool awaits_goroutine = all->dump && all->dump->kind == PASSAGE_GO_CRASH && !all->dump->stacks;
+    const char *leak = awaits_goroutine ? NULL : strstr(line, "goleak: ");
+    if (line == unindented(line) && !awaits_goroutine && begins_crash(w, line))
         all->dump = passage_begin(all, PASSAGE_GO_CRASH, line, strlen(line));
-    else if (may_begin && text_starts(line, "goleak: "))
-        all->dump = passage_begin(all, PASSAGE_GO_LEAK, line, strlen(line));
+    else if (leak)
+        all->dump = passage_begin(all, PASSAGE_GO_LEAK, leak, strlen(leak));
     else if (all->dump)
         goroutines_see(all, all->dump, unindented(line));
 }
@@ -261,7 +270,7 @@ static void exception_begin(struct said *w, const char *text)
     struct passages *all = w->passages;
     bool is_assertion = text_starts_any(text, mockito_starts); /* These lack their class. */
     const size_t length = is_assertion ? 0 : strcspn(text, ": ");
-    const bool is_short = action_in(w, IN_JAVA_TEST, text, &m) & DO_FIND && m.file.at && m.message.length == length;
+    const bool is_short = text_starts(text + length, " at "); /* Gradle's format */
     char *name = xstrndup(text, is_short ? length : strlen(text));
     if (is_assertion || (memchr(text, '.', length) && said_class_read(name, true, &whole, &is_assertion))) {
         struct passage *p = all->exception = passage_begin(all, PASSAGE_EXCEPTION, text, length);
@@ -269,7 +278,7 @@ static void exception_begin(struct said *w, const char *text)
         p->lacks_message = !name[length];
         text_add(&p->text, is_assertion ? unindented(without(":", name + length)) : name, " ");
         stack_begin(p, p->first);
-        if (is_short)
+        if (is_short && action_in(w, IN_JAVA_TEST, text, &m) && m.file.at)
             frame_add(p, &m);
     }
     free(name);
@@ -306,7 +315,7 @@ void passage_see(struct said *w, const char *line)
         all->exception = NULL;
     if (text_ends(all->previous, JAVA_HEADING_END))
         exception_begin(w, text);
-    if (!all->exception && !message_see(w, line))
+    if (!message_see(w, line))
         dump_see(w, line);
     text_copy(text, all->previous, sizeof all->previous);
 }

@@ -13,7 +13,7 @@
 struct passage_frame {
     struct site site; /* Its function is shortened. */
     char *function;   /* as it was printed; "" in testify's trace and in Gradle's short format */
-    bool is_library, is_logger;
+    bool is_library;
 };
 
 /* A goroutine, an exception or its cause, or testify's trace. */
@@ -41,7 +41,7 @@ struct passage {
     /* Of a Go message. */
     struct site at;
     size_t more_lines;
-    bool is_of_testify; /* Then the text is one line, without labels and dumps, and the first stack is the trace. */
+    bool is_of_testify; /* Then the text is one line, without labels and dumps, and the last stack is the trace. */
     struct buffer error, remark; /* testify's "Error:" and "Messages:", as strings */
 
     /* Of an exception. */
@@ -49,7 +49,7 @@ struct passage {
     bool lacks_message; /* Gradle's short format has only the class and the line. */
 };
 
-/* The first passage of this kind that failure_read_text has found, or NULL. */
+/* The first passage of this kind that failure_read_test has found, or NULL. */
 const struct passage *failure_passage(const struct failure *f, enum passage_kind kind);
 const char *passage_text(const struct buffer *text); /* "" if it is empty */
 /* The same as one line with single blanks. */

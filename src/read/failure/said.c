@@ -728,7 +728,10 @@ static void take_case(void *context, const struct report_case *c, uint64_t event
 static void take_utf8(void *context, const char *data, size_t length)
 {
     struct said *w = context;
-    report_feed(w->report[w->from.output], &w->sink, data, length, w->from.event, w->from.time);
+    if (w->passages) /* XML or JSON within one test is only its data. */
+        take_text(w, data, length, w->from.event, w->from.time);
+    else
+        report_feed(w->report[w->from.output], &w->sink, data, length, w->from.event, w->from.time);
 }
 
 void said_feed(struct said *w, const struct said_source *from, const void *data, size_t length)

@@ -77,7 +77,8 @@ static void part_begin(struct xml_report *x, enum xml_kind kind, const char **at
 static void suite_begin(struct xml_report *x, const char **attributes)
 {
     x->suites++;
-    x->writer = strstr(attribute(attributes, "xsi:noNamespaceSchemaLocation", NULL), "surefire") ? XML_SUREFIRE : XML_JUNIT;
+    x->writer =
+        strstr(attribute(attributes, "xsi:noNamespaceSchemaLocation", NULL), "surefire") ? XML_SUREFIRE : XML_JUNIT;
     if (text_is(attribute(attributes, "name", NULL), "pytest"))
         x->writer = XML_PYTEST;
     x->counts_failure |= strtol(attribute(attributes, "failures", NULL), NULL, 10) > 0 ||

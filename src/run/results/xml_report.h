@@ -6,7 +6,7 @@
 #include "util/buffer.h"
 #include "util/xml.h"
 
-#define XML_PARTS_MOST 256
+#define XML_PARTS_MOST 256 /* that are kept of one case. Catch2 writes one for each check that fails in a loop. */
 
 enum xml_writer { XML_NO_JUNIT, XML_JUNIT, XML_PYTEST, XML_SUREFIRE, XML_TESTNG };
 

@@ -1,4 +1,5 @@
 /* The first failure of each Go test, among the messages that it printed with t.Log and t.Error. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -45,9 +46,11 @@ struct trace {
 static struct trace trace_of(const struct passage *p)
 {
     struct trace t = {0};
-    for (size_t i = 0; p->is_of_testify && i < p->stack->frames; i++) {
-        const struct passage_frame *frame = &p->stack->frame[i];
-        t.innermost = p->stack->frame->site;
+    assert(p->stacks || !p->is_of_testify);
+    const struct passage_stack *stack = p->is_of_testify ? &p->stack[p->stacks - 1] : NULL;
+    for (size_t i = 0; stack && i < stack->frames; i++) {
+        const struct passage_frame *frame = &stack->frame[i];
+        t.innermost = stack->frame->site;
         if (text_ends(frame->site.file, "_test.go")) {
             t.outer = frame->site;
             t.called = i ? frame[-1].site : (struct site){0};
@@ -243,7 +246,7 @@ static void later_hang_add(struct reading *r, const char *test, const struct pas
 static bool test_read(struct reading *r, const struct failed_test *t, enum rank least)
 {
     struct failure f;
-    failure_read_text(&f, t->output);
+    failure_read_test(&f, t->output);
     const struct choice c = choose(r, t->name, &f);
     const struct passage *leak = failure_passage(&f, PASSAGE_GO_LEAK);
     const struct passage *crash = failure_passage(&f, PASSAGE_GO_CRASH);
@@ -271,7 +274,7 @@ static bool test_read(struct reading *r, const struct failed_test *t, enum rank 
 void go_crash_read(struct reading *r, const char *test, const char *output)
 {
     struct failure f;
-    failure_read_text(&f, output);
+    failure_read_test(&f, output);
     const struct passage *crash = failure_passage(&f, PASSAGE_GO_CRASH);
     if (crash)
         go_crash_add(r, test, crash->first, crash);

@@ -181,8 +181,9 @@ static void exception_add(struct reading *r, const char *output, const struct fa
     if (!*item.message)
         text_copy(p->first, item.message, sizeof item.message);
     item_add(r, output, f, &item,
-             (struct sign){
-                 .exception = class_hash(p->first), .is_assertion = p->is_assertion, .lacks_message = p->lacks_message});
+             (struct sign){.exception = class_hash(p->first),
+                           .is_assertion = p->is_assertion,
+                           .lacks_message = p->lacks_message});
 }
 
 /* A report lacks the heading that a run has above the exception. */
@@ -190,7 +191,7 @@ static bool java_sign_read(struct reading *r, const char *output)
 {
     struct failure f;
     char *text = xasprintf("%s%s", r->is_report ? "test" JAVA_HEADING_END "\n" : "", output);
-    failure_read_text(&f, text);
+    failure_read_test(&f, text);
     const struct passage *exception = failure_passage(&f, PASSAGE_EXCEPTION);
     if (exception)
         exception_add(r, output, &f, exception);

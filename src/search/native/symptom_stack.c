@@ -37,7 +37,8 @@ static struct goroutine goroutine_of(const struct passage_stack *stack, const ch
         if (text_is(f->function, "panic")) { /* The frames so far have recovered the panic, and raised it again. */
             g = (struct goroutine){.stack = stack};
         } else if (!f->is_library && !text_is(f->site.file, "_testmain.go")) {
-            g.inner = g.inner || f->is_logger ? g.inner : f;
+            if (!g.inner && helper_kind(f->site.file, f->function) != HELPER_LOGGER)
+                g.inner = f;
             g.outer = text_ends(f->site.file, "_test.go") ? f : g.outer;
             g.is_of_test |= names_test(f->site.function, test);
         }

@@ -74,6 +74,26 @@ static const struct output {
      "/ring/join                           [ ERROR ]\nError: test/ring.c:7: assertion failed: owners == 1 (2 == 1)\n"},
     {"", "expected 1 owner", "ring_test.c:7",
      "ring_test.c:7: FAIL: expected 1 owner\nmake: *** [Makefile:3: check] Error 1\n"},
+
+    /* XML reports. A test that passed on a retry is no failure of a run, and the text after a report is read. */
+    {"RingTest.joins", "2 owners", "RingTest.java:9",
+     "<testsuite><testcase classname='a.RingTest' name='leaves'><flakyFailure message='late'/></testcase>\n"
+     "<testcase classname='a.RingTest' name='joins'><failure>java.lang.AssertionError: 2 owners\n"
+     "\tat a.RingTest.joins(RingTest.java:9)</failure><rerunFailure message='other'/></testcase></testsuite>\n"},
+    {"join", "`owners == 1' failed", "ring.c:7",
+     "<testsuite><testcase name='join'><failure/><system-out>ring: ring.c:7: join: Assertion "
+     "`owners == 1' failed.</system-out></testcase></testsuite>\n"},
+    {"joins", "2 == 1", "ring.cc:5",
+     "<?xml version='1.0'?>\n<Catch2TestRun><TestCase name='joins' filename='ring.cc' line='1'>\n"
+     "<Expression success='true' filename='ring.cc' line='3'>1 == 1</Expression>\n"
+     "<Expression success='false' filename='ring.cc' line='5'><Expanded>2 == 1</Expanded></Expression>\n"
+     "<Expression success='false' filename='ring.cc' line='6'>3 == 1</Expression></TestCase></Catch2TestRun>\n"},
+    {"Ring.Joins", "no owner", "",
+     "<assemblies><test name='Joins' type='Ring'><failure><message>no owner</message></failure></test></assemblies>\n"},
+    {"", "the ring is open", "",
+     "<?xml version='1.0'?><testng-results><test name='all'><class name='Ring'><test-method name='joins' status='FAIL'>"
+     "<full-stacktrace>no owner</full-stacktrace></test-method></class></test></testng-results>FATAL: the ring is "
+     "open\n"},
 };
 
 static void each_output_names_its_failure(void **state)

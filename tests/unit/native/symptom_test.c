@@ -213,6 +213,8 @@ static const struct pair {
     {MATCH_SAME, PANIC("/opt/go", "runtime error: index out of range [3]", 5), PANIC("/usr/local/go", "runtime error: index out of range [1]", 5)},
     {MATCH_NONE, PANIC("/go", "runtime error: index out of range [3]", 5), PANIC("/go", "send on closed channel", 5)},
     {MATCH_UNSURE, PANIC("/go", "runtime error: index out of range [3]", 5), PANIC("/go", "runtime error: index out of range [3]", 6)},
+    {MATCH_SAME, JUNIT("SIGBUS: bus error\n" WAITS("TestA", 28)),
+                 "=== RUN   TestA\n" AT(30, "cleanup failed") "SIGBUS: bus error\n" WAITS("TestA", 28)},
     {MATCH_SAME, TIMEOUT WAITS("TestA", 28) WAITS("TestB", 34), DEADLOCK WAITS("TestA", 28)},
     {MATCH_UNSURE, "=== RUN   TestA\n" AT(15, "no leader") TIMEOUT WAITS("TestA", 28), DEADLOCK WAITS("TestA", 28)},
     {MATCH_NONE, VERBOSE(AT(15, "no leader")), DEADLOCK WAITS("TestA", 28)},
