@@ -98,7 +98,8 @@ static void text_add(struct buffer *to, const struct buffer *text)
     buffer_add(to, text->data, MIN(text->length, REPORT_TEXT - to->length));
 }
 
-/* The first failure of a test is told. Fingerprints were never made from retries, or from TestNG's XML. */
+/* The first failure of a test is told. Known fingerprints were made without the failures of retries, and without
+ * TestNG's XML. */
 static void case_take(void *context, const struct xml_report *x)
 {
     const struct report *r = context;
@@ -115,7 +116,7 @@ static void case_take(void *context, const struct xml_report *x)
     text_add(&message, &failure->message);
     text_add(&text, &failure->text);
     for (size_t i = 0; i < c->parts; i++) {
-        if (c->part[i].kind == XML_OUTPUT)
+        if (c->part[i].kind != XML_FAILURE) /* A retry holds its own output. */
             text_add(&output, &c->part[i].text);
     }
     memcpy(told.file, c->file, sizeof told.file);
