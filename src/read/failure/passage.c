@@ -1,4 +1,4 @@
-/* Adds each line of a text to the passage that it belongs to. The rows of the grammar tell what a line is, but its
+/* Adds each line of a text to the passage that it belongs to. The rows of the grammar classify a line, but its
  * states are not used: a report may be an excerpt, and a test may print anything between two messages. */
 #include "failure/passage.h"
 
@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "failure/internal.h"
-#include "log/words.h"
 #include "program/owner.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -239,11 +238,14 @@ static bool message_see(struct said *w, const char *line)
     return true;
 }
 
+/* Go has the same dump for other signals. Known fingerprints of such outputs are made of a line that the test logged.
+ */
 static bool begins_crash(const struct said *w, const char *line)
 {
+    static const char *const signals[] = {"SIGSEGV: ", "SIGABRT: ", "SIGQUIT: ", NULL};
     struct match m;
     const struct grammar_row *g = said_row(w, IN_ANY, line, &m);
-    return g ? g->next == IN_GO_PANIC && g->kind == FAILURE_PANIC : log_begins_go_dump(line);
+    return g ? g->next == IN_GO_PANIC && g->kind == FAILURE_PANIC : text_starts_any(line, signals);
 }
 
 /* A panic may print several lines like its first, before its goroutines. */

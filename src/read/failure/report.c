@@ -98,8 +98,8 @@ static void text_add(struct buffer *to, const struct buffer *text)
     buffer_add(to, text->data, MIN(text->length, REPORT_TEXT - to->length));
 }
 
-/* The first failure of a test is told. Known fingerprints were made without the failures of retries, and without
- * TestNG's XML. */
+/* Only the first failure of a test counts. Failed retries and TestNG's XML are skipped, because they would change known
+ * fingerprints. */
 static void case_take(void *context, const struct xml_report *x)
 {
     const struct report *r = context;
@@ -107,9 +107,9 @@ static void case_take(void *context, const struct xml_report *x)
     const struct xml_part *failure = c->part;
     while (failure < c->part + c->parts && failure->kind != XML_FAILURE)
         failure++;
-    struct report_case told = {.line = c->line};
-    report_name(told.test, c->class, c->name);
-    if (failure == c->part + c->parts || x->writer == XML_TESTNG || !*told.test)
+    struct report_case reported = {.line = c->line};
+    report_name(reported.test, c->class, c->name);
+    if (failure == c->part + c->parts || x->writer == XML_TESTNG || !*reported.test)
         return;
 
     struct buffer message = {0}, text = {0}, output = {0};
@@ -119,11 +119,11 @@ static void case_take(void *context, const struct xml_report *x)
         if (c->part[i].kind != XML_FAILURE) /* A retry holds its own output. */
             text_add(&output, &c->part[i].text);
     }
-    memcpy(told.file, c->file, sizeof told.file);
-    told.message = buffer_text(&message);
-    told.text = buffer_text(&text);
-    told.output = buffer_text(&output);
-    r->sink->failed(r->sink->context, &told, r->event, r->time);
+    memcpy(reported.file, c->file, sizeof reported.file);
+    reported.message = buffer_text(&message);
+    reported.text = buffer_text(&text);
+    reported.output = buffer_text(&output);
+    r->sink->failed(r->sink->context, &reported, r->event, r->time);
     free(message.data);
     free(text.data);
     free(output.data);

@@ -50,10 +50,12 @@ static struct goroutine goroutine_of(const struct passage_stack *stack, const ch
 }
 
 /* The text that the frame's line has if it is not stale, to be freed; NULL: it is not known. The runtime's frames are
- * hidden in some dumps, so the goroutine's state tells what its innermost line does. */
+ * hidden in some dumps, so the goroutine's state shows what its innermost line does. */
 static char *needle_of(const struct passage_stack *stack, const struct passage_frame *frame)
 {
-    while (frame-- > stack->frame) {
+    assert(frame >= stack->frame && frame < stack->frame + stack->frames);
+    while (frame > stack->frame) {
+        frame--;
         if (text_is(frame->function, "panic") || strstr(frame->function, ".func"))
             return NULL;
         if (!text_starts(frame->function, "runtime."))
@@ -64,7 +66,7 @@ static char *needle_of(const struct passage_stack *stack, const struct passage_f
     return strstr(stack->heading, "[chan ") ? xstrdup("<-") : NULL;
 }
 
-/* `frame` may be NULL. Its line has `known`, unless the stack tells more. */
+/* `frame` may be NULL. Its line has `known`, unless the stack shows more. */
 static struct site site_of(struct reading *r, const struct goroutine *g, const struct passage_frame *frame,
                            const char *known)
 {

@@ -213,8 +213,8 @@ static const struct pair {
     {MATCH_SAME, PANIC("/opt/go", "runtime error: index out of range [3]", 5), PANIC("/usr/local/go", "runtime error: index out of range [1]", 5)},
     {MATCH_NONE, PANIC("/go", "runtime error: index out of range [3]", 5), PANIC("/go", "send on closed channel", 5)},
     {MATCH_UNSURE, PANIC("/go", "runtime error: index out of range [3]", 5), PANIC("/go", "runtime error: index out of range [3]", 6)},
-    {MATCH_SAME, JUNIT("SIGBUS: bus error\n" WAITS("TestA", 28)),
-                 "=== RUN   TestA\n" AT(30, "cleanup failed") "SIGBUS: bus error\n" WAITS("TestA", 28)},
+    {MATCH_SAME, JUNIT("SIGSEGV: segmentation violation\n" WAITS("TestA", 28)),
+                 "=== RUN   TestA\n" AT(30, "cleanup failed") "SIGSEGV: segmentation violation\n" WAITS("TestA", 28)},
     {MATCH_SAME, TIMEOUT WAITS("TestA", 28) WAITS("TestB", 34), DEADLOCK WAITS("TestA", 28)},
     {MATCH_UNSURE, "=== RUN   TestA\n" AT(15, "no leader") TIMEOUT WAITS("TestA", 28), DEADLOCK WAITS("TestA", 28)},
     {MATCH_NONE, VERBOSE(AT(15, "no leader")), DEADLOCK WAITS("TestA", 28)},
@@ -435,6 +435,15 @@ static void a_killed_test_is_known_by_the_line_at_which_it_waits(void **state)
     free(s);
 }
 
+static void a_bus_error_keeps_its_known_fingerprint(void **state)
+{
+    (void)state;
+    struct symptom reported, seen;
+    const char *output = "=== RUN   TestA\n" AT(30, "cleanup failed") "SIGBUS: bus error\n" WAITS("TestA", 28);
+    pair_read("", output, &reported, &seen);
+    assert_string_equal(seen.fingerprint, "4:96e1a3-CHECK");
+}
+
 static void json_replaces_bytes_that_are_no_text(void **state)
 {
     (void)state;
@@ -459,6 +468,7 @@ int main(void)
         cmocka_unit_test(a_name_alone_is_no_symptom),
         cmocka_unit_test(a_caller_may_declare_a_hang),
         cmocka_unit_test(damaged_outputs_and_sources_are_read),
+        cmocka_unit_test(a_bus_error_keeps_its_known_fingerprint),
         cmocka_unit_test(json_replaces_bytes_that_are_no_text),
     };
     return cmocka_run_group_tests(tests, sources_write, sources_remove);
