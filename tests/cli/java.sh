@@ -66,7 +66,7 @@ expect 0 "$drd" record --jvm-probes "$here/java/halts.probes" -o halts.drd -- ja
 sed 's/term newTerm/term oldTerm/' old.probes >bad.probes
 refuse 129 'drd*: bad.probes:12: unknown name; *' "$drd" record --jvm-probes bad.probes -o new.drd -- java lab.Votes
 iconv -t UTF-16 old.probes >wide.probes
-refuse 129 'drd*: wide.probes: * save it as UTF-8*' "$drd" record --jvm-probes wide.probes -o new.drd -- java lab.Votes
+refuse 129 'drd*: wide.probes: * iconv -f UTF-16 -t UTF-8 wide.probes' "$drd" record --jvm-probes wide.probes -o new.drd -- java lab.Votes
 
 # A busy machine may need longer to reach the deadlock.
 for seconds in 3 12 60; do

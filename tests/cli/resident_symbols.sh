@@ -28,7 +28,7 @@ drd_only='
     descriptors_create descriptors_destroy descriptors_get descriptors_output descriptors_see descriptors_wants
     stream_next_wanted tracer_hit_was_queued tracer_mute_until tracer_queue_allow tracer_queue_by_object
     tracer_queue_calls tracer_queue_set tracer_queue_while
-    mask_bytes mask_truncated stream_close stream_next stream_open tracer_read utf16_text
+    mask_bytes mask_truncated stream_close stream_next stream_open tracer_read
     fields_text plain_prefix_length'
 
 symbols=$(nm -P "$1/drd_hook")

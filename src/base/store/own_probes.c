@@ -49,31 +49,40 @@ static bool has_file(const char *directory, const char *name)
     return has;
 }
 
-/* The search ends at the root of a repository. */
-static void project_find(struct own_probes *out)
+/* The search ends at the root of a repository. False: the file is there, but cannot be read. */
+static bool project_find(struct own_probes *out, struct drd_error *e)
 {
     char directory[PATH_MAX];
     char up[sizeof out->far_path - sizeof OWN_PROBES_NAME] = "";
     bool has_left_module = false;
     *out = (struct own_probes){.name = OWN_PROBES_NAME};
     if (!getcwd(directory, sizeof directory))
-        return;
+        return true;
     for (char *slash = directory + strlen(directory); slash; slash = strrchr(directory, '/')) {
         *slash = 0;
         const bool is_root = has_file(directory, ".git");
         if (has_file(directory, OWN_PROBES_NAME)) {
             char *path = xasprintf("%s/" OWN_PROBES_NAME, directory);
-            out->text = textfile_read(path, DRD_EXIT_USAGE, NULL);
+            out->text = textfile_read(path, DRD_EXIT_USAGE, e);
             free(path);
             if (has_left_module && !is_root)
                 snprintf(out->far_path, sizeof out->far_path, "%s" OWN_PROBES_NAME, up);
-            return;
+            return out->text != NULL;
         }
         if (is_root)
-            return;
+            break;
         has_left_module |= has_file(directory, "go.mod") || has_file(directory, "Cargo.toml");
         snprintf(up + strlen(up), sizeof up - strlen(up), "../");
     }
+    return true;
+}
+
+bool own_probes_check_project(struct drd_error *e)
+{
+    struct own_probes own;
+    const bool is_readable = project_find(&own, e);
+    free(own.text);
+    return is_readable;
 }
 
 /* Runs of earlier releases have the name only in the label of their facts. */
@@ -96,7 +105,7 @@ static void run_or_project_find(struct store *s, struct own_probes *out)
     const bool yields = !out->text || text_is(out->name, OWN_PROBES_NAME) || strstr(out->name, OWN_PROBES_GUESS);
     struct own_probes project = {0};
     if (yields)
-        project_find(&project);
+        project_find(&project, NULL);
     if (own_probes_is_watched(project.text))
         text_drop(&project);
     if (!project.text || !project.text[strspn(project.text, " \t\n")]) {
@@ -144,7 +153,7 @@ void own_probes_find_watched(struct own_probes *out)
         *out = chosen;
         out->text = xstrdup(chosen.text);
     } else {
-        project_find(out);
+        project_find(out, NULL);
     }
     if (!own_probes_is_watched(out->text))
         text_drop(out);

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -43,6 +44,27 @@ bool file_read_at(int fd, void *out, size_t length, uint64_t offset)
         done += (size_t)n;
     }
     return true;
+}
+
+bool file_copy(int from, int to)
+{
+    ssize_t copied;
+    do
+        copied = sendfile(to, from, NULL, 1U << 30);
+    while (copied > 0);
+    return !copied;
+}
+
+bool file_is_regular(const char *path)
+{
+    struct stat st;
+    return !stat(path, &st) && S_ISREG(st.st_mode);
+}
+
+bool file_is_directory(const char *path)
+{
+    struct stat st;
+    return !stat(path, &st) && S_ISDIR(st.st_mode);
 }
 
 void file_parents_make(char *path)

@@ -12,6 +12,13 @@ bool file_write_all(int fd, const void *data, size_t length);
 bool file_write_at(int fd, const void *data, size_t length, uint64_t offset);
 bool file_read_at(int fd, void *out, size_t length, uint64_t offset);
 
+/* Copies all that follows the position of `from`. Accepts -1 for either. */
+bool file_copy(int from, int to);
+
+/* These follow symbolic links. */
+bool file_is_regular(const char *path);
+bool file_is_directory(const char *path);
+
 /* Creates the directories above `path` for their owner alone. Errors show when the caller uses the path. */
 void file_parents_make(char *path);
 

@@ -234,6 +234,24 @@ const char *text_base_name(const char *path)
     return slash ? slash + 1 : path ? path : "";
 }
 
+size_t text_distance(const char *a, const char *b)
+{
+    size_t row[128];
+    const size_t length = strnlen(b, sizeof row / sizeof *row - 1);
+    for (size_t k = 0; k <= length; k++)
+        row[k] = k;
+    for (size_t i = 0; a[i]; i++) {
+        size_t diagonal = row[0]++;
+        for (size_t k = 1; k <= length; k++) {
+            size_t best = diagonal + ((a[i] | 32) != (b[k - 1] | 32));
+            diagonal = row[k];
+            best = row[k] + 1 < best ? row[k] + 1 : best;
+            row[k] = row[k - 1] + 1 < best ? row[k - 1] + 1 : best;
+        }
+    }
+    return row[length];
+}
+
 char *text_quote(const void *data, size_t length, char *out, size_t size)
 {
     const unsigned char *p = data;
@@ -340,6 +358,43 @@ uint32_t text_code(const unsigned char *p, size_t width)
     for (size_t i = 1; i < width; i++)
         code = code << 6 | (p[i] & 0x3f);
     return code;
+}
+
+size_t text_code_put(void *out, uint32_t code)
+{
+    static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};
+    const size_t more = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000); /* bytes of six bits after the first */
+    uint8_t *byte = out;
+    byte[0] = (uint8_t)(lead[more] | (code >> 6 * more & (more < 3 ? 0x7f : 7)));
+    for (size_t i = 1; i <= more; i++)
+        byte[i] = (uint8_t)(0x80 | (code >> 6 * (more - i) & 63));
+    return more + 1;
+}
+
+/* 0 if the text does not begin with a backslash, the letter, and that many hexadecimal digits. */
+static uint32_t escape_number(const char *text, char letter, size_t digits)
+{
+    char number[9];
+    if (text[0] != '\\' || text[1] != letter)
+        return 0;
+    text_copy(text + 2, number, digits + 1);
+    return strspn(number, "0123456789abcdefABCDEF") == digits ? (uint32_t)strtoul(number, NULL, 16) : 0;
+}
+
+size_t text_code_unescape(const char *escape, uint32_t *code)
+{
+    *code = escape_number(escape, 'U', 8);
+    if (*code)
+        return *code <= 0x10ffff ? 10 : 0;
+    *code = escape_number(escape, 'u', 4);
+    if (*code < 0xd800 || *code > 0xdfff)
+        return *code ? 6 : 0;
+
+    const uint32_t low = escape_number(escape + 6, 'u', 4);
+    if (*code >= 0xdc00 || low < 0xdc00 || low > 0xdfff)
+        return 0;
+    *code = 0x10000 + ((*code - 0xd800) << 10) + (low - 0xdc00);
+    return 12;
 }
 
 /* Control characters, of Unicode too (C1; line and paragraph ends), and those that turn the direction of what follows. */

@@ -2,6 +2,7 @@
 #ifndef DRD_UTIL_TEXT_H
 #define DRD_UTIL_TEXT_H
 
+#include <ctype.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -22,6 +23,11 @@ static inline bool text_is(const char *one, const char *other)
 {
     return *one == *other && strcmp(one, other) == 0;
 }
+/* A letter, a digit or '_' */
+static inline bool text_is_in_word(char c)
+{
+    return isalnum((unsigned char)c) || c == '_';
+}
 bool text_starts(const char *text, const char *start);
 bool text_ends(const char *text, const char *end);
 bool text_ends_path(const char *path, const char *end); /* with whole components: "raft/node.go", but not "ode.go" */
@@ -34,6 +40,9 @@ bool text_ends_any(const char *text, const char *const *end);
 bool text_has_any(const char *text, const char *const *word);
 bool text_mentions_any(const char *text, const char *const *word); /* ignores case */
 bool text_bytes_have_any(const void *bytes, size_t length, const char *const *word);
+
+/* How many characters must be added, removed or changed, apart from their case. Only the first 127 of `b` count. */
+size_t text_distance(const char *a, const char *b);
 
 /* These sort pointers to strings with qsort. The second puts "n9" before "n10". */
 int text_order(const void *a, const void *b);
@@ -80,5 +89,9 @@ void text_hexdump(const void *data, size_t length, const char *indent, FILE *out
 size_t text_utf8(const unsigned char *p, size_t length);
 /* The character that it stands for. */
 uint32_t text_code(const unsigned char *p, size_t width);
+/* Writes one character as up to four bytes, and returns their number. */
+size_t text_code_put(void *out, uint32_t code);
+/* Reads \uXXXX, a surrogate pair of those, or \UXXXXXXXX. Returns its length; 0 if it is no character, or U+0000. */
+size_t text_code_unescape(const char *escape, uint32_t *code);
 
 #endif

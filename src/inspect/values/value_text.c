@@ -317,24 +317,6 @@ bool value_text(struct reader *r, struct value v, size_t most, struct buffer *ou
 
 /* ---- problems ---- */
 
-static size_t edit_distance(const char *a, const char *b)
-{
-    size_t row[NAME_MOST + 1];
-    const size_t length = strnlen(b, NAME_MOST);
-    for (size_t k = 0; k <= length; k++)
-        row[k] = k;
-    for (size_t i = 0; a[i]; i++) {
-        size_t diagonal = row[0]++;
-        for (size_t k = 1; k <= length; k++) {
-            size_t best = diagonal + ((a[i] | 32) != (b[k - 1] | 32));
-            diagonal = row[k];
-            best = row[k] + 1 < best ? row[k] + 1 : best;
-            row[k] = row[k - 1] + 1 < best ? row[k - 1] + 1 : best;
-        }
-    }
-    return row[length];
-}
-
 __attribute__((format(printf, 3, 4))) static void append(char *out, size_t size, const char *format, ...)
 {
     const size_t used = strlen(out);
@@ -351,7 +333,7 @@ void names_suggest(const char *wanted, const char *const *names, size_t count, c
     const size_t farthest = strlen(wanted) > 1 ? strlen(wanted) / 3 + 1 : 0;
     size_t *distance = xcalloc(count + 1, sizeof *distance);
     for (size_t i = 0; i < count; i++)
-        distance[i] = strlen(wanted) > 2 && strcasestr(names[i], wanted) ? farthest : edit_distance(wanted, names[i]);
+        distance[i] = strlen(wanted) > 2 && strcasestr(names[i], wanted) ? farthest : text_distance(wanted, names[i]);
     for (size_t d = 0; d <= farthest; d++) {
         for (size_t i = 0; i < count && found < SUGGESTED; i++) {
             if (distance[i] == d && *names[i] && (!found || strcmp(chosen[found - 1], names[i]) != 0))

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/digits.h"
 #include "util/map.h"
 
 #define BYTES_LEAST 6
-#define HEX_DIGITS "0123456789abcdefABCDEF"
 
 /* "0x3b, 0x86", "59 134", "59,134" or Java's "59, -122". Returns the number of bytes, and moves `text` past them. */
 static size_t list_read(const char **text, int base, uint8_t *out)
@@ -37,12 +37,11 @@ static size_t spaced_hex_read(const char **text, uint8_t *out)
 }
 
 /* "3b86a9" */
-static size_t hex_read(const char **text, uint8_t *out)
+static size_t joined_hex_read(const char **text, uint8_t *out)
 {
     *text += strncmp(*text, "0x", 2) ? 0 : 2;
-    const size_t count = strspn(*text, HEX_DIGITS) / 2;
-    for (size_t i = 0; i < count; i++, *text += 2)
-        out[i] = (uint8_t)strtoul((char[]){(*text)[0], (*text)[1], '\0'}, NULL, 16);
+    const size_t count = hex_read(*text, out, SIZE_MAX);
+    *text += 2 * count;
     return count;
 }
 
@@ -56,7 +55,7 @@ static void digest_add(struct map *digests, const uint8_t *bytes, size_t length)
 /* A state machine may have removed the first byte, which holds the command's type. */
 static void digests_find(struct map *digests, const char *text)
 {
-    static size_t (*const readers[])(const char **, uint8_t *) = {decimal_read, spaced_hex_read, hex_read};
+    static size_t (*const readers[])(const char **, uint8_t *) = {decimal_read, spaced_hex_read, joined_hex_read};
     uint8_t *bytes = xmalloc(strlen(text) + 1);
     for (size_t i = 0; i < sizeof readers / sizeof *readers; i++) {
         for (const char *p = text; *p;) {

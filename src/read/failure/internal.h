@@ -7,7 +7,6 @@
 #include "failure/grammar.h"
 #include "failure/report.h"
 #include "failure/said.h"
-#include "results/encoding.h"
 #include "results/lines.h"
 #include "results/match.h"
 #include "results/munit_lines.h"
@@ -201,7 +200,6 @@ struct said {
     struct voice voice[VOICES];
     struct lines lines[3]; /* by output */
     bool has_names[3];     /* by output: all lines so far begin with who wrote them, "[n1] " */
-    struct encoding encoding[3];
     bool has_java_summary[3]; /* by output: the current lines are a message whose summary was read */
     struct report *report[3];
     struct report_sink sink;

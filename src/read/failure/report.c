@@ -180,7 +180,7 @@ static size_t feed_start(struct report *r, const struct report_sink *sink, const
     }
     if (begins_xml(r->held, r->length)) {
         r->xml = (struct xml_report){.take = case_take, .context = r, .is_embedded = true};
-        xml_report_begin(&r->xml, NULL);
+        xml_report_begin(&r->xml);
         r->sink = sink;
         r->fed = 0;
         r->state = IN_XML;

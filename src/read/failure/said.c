@@ -725,21 +725,15 @@ static void take_case(void *context, const struct report_case *c, uint64_t event
     told_take(w, c);
 }
 
-static void take_utf8(void *context, const char *data, size_t length)
-{
-    struct said *w = context;
-    if (w->passages) /* XML or JSON within one test is only its data. */
-        take_text(w, data, length, w->from.event, w->from.time);
-    else
-        report_feed(w->report[w->from.output], &w->sink, data, length, w->from.event, w->from.time);
-}
-
 void said_feed(struct said *w, const struct said_source *from, const void *data, size_t length)
 {
     if (from->process != w->from.process)
         w->has_names[1] = w->has_names[2] = true; /* until a line has none */
     w->from = *from;
-    encoding_feed(&w->encoding[from->output], data, length, take_utf8, w);
+    if (w->passages) /* XML or JSON within one test is only its data. */
+        take_text(w, data, length, from->event, from->time);
+    else
+        report_feed(w->report[from->output], &w->sink, data, length, from->event, from->time);
 }
 
 void said_end(struct said *w)
@@ -759,7 +753,6 @@ void said_end(struct said *w)
     w->last_words_end = false;
     memset(w->last, 0, sizeof w->last);
     memset(w->has_java_summary, 0, sizeof w->has_java_summary);
-    memset(w->encoding, 0, sizeof w->encoding);
     memset(w->voice, 0, w->voices * sizeof *w->voice);
     w->voice[0].owners = &w->owners;
     w->voices = 1;

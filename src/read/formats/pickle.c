@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
-#include "util/utf16.h"
+#include "util/text.h"
 
 #define CHUNK (16u << 10)
 #define PROTOCOL_MAX 5
@@ -398,7 +398,7 @@ static void op_unicode(struct reader *r, uint8_t op)
         uint32_t c = *p;
         int digits = c != '\\' || end - p < 2 ? 0 : p[1] == 'u' ? 4 : p[1] == 'U' ? 8 : 0;
         p += digits && hex_digits(p + 2, end, digits, &c) ? 2 + digits : (c = *p, 1);
-        n += utf8_put(out + n, c);
+        n += text_code_put(out + n, c);
     }
     push_bytes(r, PICKLE_TEXT, out, n);
 }

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 
 #include "util/alloc.h"
+#include "util/digits.h"
 #include "util/state_marker.h"
 #include "util/text.h"
-#include "util/utf16.h"
 
 /* Each further string doubles the backslashes, so no real line has more. */
 #define STRINGS_MOST 8
@@ -29,37 +29,6 @@ void state_colors_remove(char *text)
 
 /* ---- escapes ---- */
 
-/* Returns 0 if the text does not begin with that many hexadecimal digits. */
-static uint32_t hex_read(const char *text, size_t digits)
-{
-    uint32_t code = 0;
-    for (size_t i = 0; i < digits; i++) {
-        const int c = tolower((unsigned char)text[i]);
-        if (!isxdigit(c))
-            return 0;
-        code = code * 16 + (uint32_t)(isdigit(c) ? c - '0' : c - 'a' + 10);
-    }
-    return code;
-}
-
-/* Reads \uXXXX, a surrogate pair of those, or \UXXXXXXXX. Returns its length, or 0 if it is no character. */
-static size_t character_read(const char *escape, uint32_t *code)
-{
-    if (escape[1] == 'U') {
-        *code = hex_read(escape + 2, 8);
-        return *code && *code <= 0x10ffff ? 10 : 0;
-    }
-    *code = hex_read(escape + 2, 4);
-    if (*code < 0xd800 || *code > 0xdfff)
-        return *code ? 6 : 0;
-
-    const uint32_t low = text_starts(escape + 6, "\\u") ? hex_read(escape + 8, 4) : 0;
-    if (*code >= 0xdc00 || low < 0xdc00 || low > 0xdfff)
-        return 0;
-    *code = 0x10000 + ((*code - 0xd800) << 10) + (low - 0xdc00);
-    return 12;
-}
-
 /* Decodes an escape of JSON, Go or Python into `*to`, which it advances. Returns the length of the escape. An unknown
  * escape stays as it is, and so does that of a null byte. */
 static size_t escape_decode(const char *escape, char **to)
@@ -71,14 +40,15 @@ static size_t escape_decode(const char *escape, char **to)
         *(*to)++ = meanings[name - names];
         return 2;
     }
-    uint32_t code = escape[1] == 'x' ? hex_read(escape + 2, 2) : 0;
-    if (code) {
-        *(*to)++ = (char)code;
+    char byte;
+    if (escape[1] == 'x' && hex_read(escape + 2, &byte, 1) && byte) {
+        *(*to)++ = byte;
         return 4;
     }
-    const size_t length = tolower((unsigned char)escape[1]) == 'u' ? character_read(escape, &code) : 0;
+    uint32_t code;
+    const size_t length = text_code_unescape(escape, &code);
     if (length) {
-        *to += utf8_put((uint8_t *)*to, code);
+        *to += text_code_put(*to, code);
         return length;
     }
     *(*to)++ = '\\';

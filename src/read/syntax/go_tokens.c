@@ -6,8 +6,7 @@
 #include "syntax/scan.h"
 #include "util/alloc.h"
 #include "util/text.h"
-
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#include "util/textfile.h"
 
 bool go_token_is(const struct go_tokens *t, size_t index, const char *list)
 {
@@ -64,7 +63,7 @@ static bool brackets_match(struct go_tokens *t)
 bool go_tokens_read(struct go_tokens *out, const char *text)
 {
     unsigned line = 1;
-    size_t at = text_starts(text, BYTE_ORDER_MARK) ? strlen(BYTE_ORDER_MARK) : 0;
+    size_t at = textfile_mark_length(text);
     *out = (struct go_tokens){.text = text};
     while (text[at]) {
         const struct syntax_token next = syntax_token_at(SYNTAX_GO, text + at);

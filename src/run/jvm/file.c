@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "util/textfile.h"
+
 #define TOO_LONG "the file is too long; the limits are 64 places and 192 statements"
 #define NUMBER_MOST INT64_C(1000000000000000)
 
@@ -398,7 +400,7 @@ bool jvm_file_parse(struct jvm_file *f, const char *text)
 {
     memset(f, 0, sizeof *f);
     struct parser p = {.file = f};
-    for (const char *line = strncmp(text, "\xef\xbb\xbf", 3) ? text : text + 3; *line && !f->error;) {
+    for (const char *line = text + textfile_mark_length(text); *line && !f->error;) {
         p.line++;
         p.at = line;
         p.end = line + strcspn(line, "#\r\n");

@@ -9,17 +9,6 @@
 #include "util/installed.h"
 #include "util/textfile.h"
 
-/* The agent reads the file itself, and knows only UTF-8. */
-static bool is_utf16(const char *path)
-{
-    FILE *file = fopen(path, "re");
-    char start[2] = {};
-    const bool has_start = file && fread(start, 1, sizeof start, file) == sizeof start;
-    if (file)
-        fclose(file);
-    return has_start && (!start[0] || !start[1] || (start[0] & start[1] & 0xfe) == 0xfe);
-}
-
 static bool file_check(const char *path, struct drd_error *e)
 {
     char *text = textfile_read(path, DRD_EXIT_USAGE, e);
@@ -28,8 +17,8 @@ static bool file_check(const char *path, struct drd_error *e)
 
     struct jvm_file *file = xmalloc(sizeof *file);
     bool is_right = false;
-    if (strlen(text) > JVM_TEXT_MOST / 2 || is_utf16(path))
-        error_set(e, DRD_EXIT_USAGE, "%s: the agent cannot read it; save it as UTF-8, with at most 32 KiB", path);
+    if (strlen(text) > JVM_TEXT_MOST / 2)
+        error_set(e, DRD_EXIT_USAGE, "%s: too long for the agent; shorten it to 32 KiB", path);
     else if (!jvm_file_parse(file, text))
         error_set(e, DRD_EXIT_USAGE, "%s:%u: %s", path, file->error_line, file->error);
     else

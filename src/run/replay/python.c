@@ -9,7 +9,7 @@
 #include "replay/python_layout.h"
 #include "replay/stack.h"
 #include "util/bytes.h"
-#include "util/utf16.h"
+#include "util/text.h"
 
 enum {
     OWNED_BY_GENERATOR = 1,
@@ -102,7 +102,7 @@ static void text_read(const struct python *py, uint64_t address, char *out, size
     for (size_t i = 0; i < length && used + 5 <= size; i++) {
         uint32_t c = 0;
         memcpy(&c, data + i * width, width);
-        used += utf8_put((uint8_t *)out + used, c);
+        used += text_code_put(out + used, c);
     }
     out[used] = 0;
 }

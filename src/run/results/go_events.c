@@ -45,7 +45,7 @@ static void event_see(struct results *all, struct map *packages, const struct ev
     }
 }
 
-/* Decodes the escape at `*from`, which is never shorter than its text. The JSON parser gets the rare ones. */
+/* Decodes the escape at `*from`, which is never shorter than its text. */
 static void escape_read(char **from, char **to)
 {
     static const char letters[] = "ntrbf";
@@ -57,14 +57,10 @@ static void escape_read(char **from, char **to)
         return;
     }
 
-    const int one = (int)strlen("\\u0000");
-    const bool is_pair = strchr("dD", (*from)[2]) && strchr("89abAB", (*from)[3]);
-    char quoted[16];
-    snprintf(quoted, sizeof quoted, "\"%.*s\"", is_pair ? 2 * one : one, *from);
-    json_t *text = json_loads(quoted, JSON_DECODE_ANY, NULL);
-    *from += text && is_pair ? 2 * one : one;
-    *to = text ? mempcpy(*to, json_string_value(text), json_string_length(text)) : mempcpy(*to, "?", 1);
-    json_decref(text);
+    uint32_t code;
+    const size_t length = text_code_unescape(*from, &code);
+    *from += length ?: strlen("\\u0000");
+    *to += text_code_put(*to, length ? code : '?');
 }
 
 /* Decodes the string after `key` in place, and moves `*at` past it. "": the text at `*at` starts differently. */

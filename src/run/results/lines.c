@@ -5,6 +5,7 @@
 
 #include "util/alloc.h"
 #include "util/text.h"
+#include "util/textfile.h"
 
 #define ESCAPE 27
 #define BELL 7
@@ -51,8 +52,8 @@ void lines_clean(char *text)
         size_t length = text_utf8((const unsigned char *)p, strnlen(p, 4));
         if (*p == ESCAPE) {
             p = skip_escape(p);
-        } else if (length == 3 && !memcmp(p, "\xef\xbb\xbf", 3)) { /* a byte order mark */
-            p += 3;
+        } else if (textfile_mark_length(p)) {
+            p += length;
         } else if (length > 1) {
             memmove(out, p, length);
             out += length;

@@ -149,10 +149,10 @@ static void on_end(void *context, const char *element)
         XML_StopParser(x->parser, XML_FALSE);
 }
 
-void xml_report_begin(struct xml_report *x, const char *encoding)
+void xml_report_begin(struct xml_report *x)
 {
     assert(x->take && !x->parser);
-    x->parser = XML_ParserCreate(encoding);
+    x->parser = XML_ParserCreate(NULL);
     if (!x->parser)
         out_of_memory(0);
     XML_SetUserData(x->parser, x);

@@ -42,8 +42,7 @@ struct xml_report {
     bool is_in_message;
 };
 
-/* Creates the parser. `encoding` overrides the declared one, unless it is NULL. */
-void xml_report_begin(struct xml_report *x, const char *encoding);
+void xml_report_begin(struct xml_report *x); /* creates the parser */
 void xml_report_fini(struct xml_report *x);
 
 #endif

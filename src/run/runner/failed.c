@@ -6,15 +6,17 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "results/encoding.h"
 #include "results/lines.h"
 #include "runner/words.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
+#include "util/bytes.h"
+#include "util/file.h"
 #include "util/secret.h"
 #include "util/text.h"
+#include "util/textfile.h"
 
-#define REPORT_GIB 1
+#define REPORT_MOST ((size_t)1 << 30)
 #define HEAD_BYTES 8192
 #define OUTPUTS_MOST ((size_t)256 << 20)
 #define NAMES_MOST 1000000
@@ -96,78 +98,64 @@ bool failed_has_suite(const struct failed_tests *f, const char *suite)
     return false;
 }
 
-struct parsing {
-    struct failed_tests *failed;
-    struct drd_error *error;
-    bool is_read;
-};
-
 /* A test's name may have a no-break space of its own, so the text is restored only if the markup has one. */
-static bool xml_parse(const struct parsing *p, const char *text, size_t length)
+static bool xml_parse(struct failed_tests *f, const char *text, size_t length, struct drd_error *e)
 {
     const char *tag = memmem(text, length - 1, "<testcase", strlen("<testcase"));
     if (!tag || !(tag[strlen("<testcase")] & 0x80))
-        return failed_parse_junit(p->failed, text, length, p->error);
+        return failed_parse_junit(f, text, length, e);
 
     char *restored = lines_restore(text, length);
-    const bool is_read = failed_parse_junit(p->failed, restored, strlen(restored), p->error);
+    const bool is_read = failed_parse_junit(f, restored, strlen(restored), e);
     free(restored);
     return is_read;
 }
 
-static void text_parse(void *context, const char *text, size_t length)
+/* In each encoding that expat knows, only a mark and zeros precede the first '<'. */
+static bool begins_xml(const char *data, size_t length)
 {
-    struct parsing *p = context;
-    size_t start = length >= 3 && !memcmp(text, "\xef\xbb\xbf", 3) ? 3 : 0;
-    while (start < length && isspace((unsigned char)text[start]))
-        start++;
-    if (start == length)
-        error_set(p->error, DRD_EXIT_FATAL, "the report is empty; check that the tests ran");
-    else if (text[start] == '<')
-        p->is_read = xml_parse(p, text + start, length - start);
-    else
-        p->is_read = failed_parse_log(p->failed, text, length, p->error);
+    while (length && (!*data || (uint8_t)*data >= 0xfe)) {
+        data++;
+        length--;
+    }
+    return length && *data == '<';
 }
 
 bool failed_parse(struct failed_tests *f, const char *data, size_t length, struct drd_error *e)
 {
-    struct parsing p = {f, e, false};
-    encoding_feed(&(struct encoding){0}, data, length, text_parse, &p);
-    return p.is_read;
+    size_t start = length >= strlen(TEXTFILE_MARK) ? textfile_mark_length(data) : 0;
+    while (start < length && isspace((unsigned char)data[start]))
+        start++;
+    if (start == length)
+        return error_set(e, DRD_EXIT_FATAL, "the report is empty; check that the tests ran");
+    if (begins_xml(data + start, length - start))
+        return xml_parse(f, data + start, length - start, e);
+    return failed_parse_log(f, data, length, e);
 }
 
-static bool stream_read(struct buffer *data, FILE *in, struct drd_error *e)
+/* A test may print zero bytes, and a log that was truncated in place begins with many. UTF-16 has one beside each of
+ * its first letters. */
+static bool is_wide_log(const struct buffer *b)
 {
-    const uint64_t most = (uint64_t)REPORT_GIB << 30;
-    char bytes[65536];
-    struct stat st;
-    bool is_too_long = !fstat(fileno(in), &st) && (uint64_t)st.st_size > most;
-    for (size_t n; !is_too_long && (n = fread(bytes, 1, sizeof bytes, in));) {
-        buffer_add(data, bytes, n);
-        is_too_long = data->length > most;
-    }
-    if (is_too_long)
-        return error_set(e, DRD_EXIT_FATAL, "the report is longer than the limit of %d GiB", REPORT_GIB);
-    return !ferror(in) || error_set_errno(e, DRD_EXIT_FATAL, "cannot be read");
+    const bool has_early_zero = b->length >= 4 && memchr(b->data, 0, 4) && le32(b->data);
+    return has_early_zero && !begins_xml((const char *)b->data, b->length);
 }
 
 static bool file_read(struct failed_tests *f, const char *path, struct drd_error *e)
 {
-    FILE *in = strcmp(path, "-") ? fopen(path, "re") : stdin;
-    if (!in)
-        return error_set_errno(e, DRD_EXIT_FATAL, "cannot read %s", path);
-
-    struct buffer data = {0};
-    const bool is_read = stream_read(&data, in, e) && failed_parse(f, (const char *)data.data, data.length, e);
-    free(data.data);
-    if (in != stdin)
-        fclose(in);
-    return is_read || error_wrap(e, "%.200s", path);
+    struct buffer bytes = {0};
+    bool is_read = textfile_load(path, REPORT_MOST, &bytes, DRD_EXIT_FATAL, e);
+    if (is_read && is_wide_log(&bytes))
+        is_read = textfile_refuse(path, DRD_EXIT_FATAL, e);
+    else if (is_read)
+        is_read = failed_parse(f, (const char *)bytes.data, bytes.length, e) || error_wrap(e, "%.200s", path);
+    free(bytes.data);
+    return is_read;
 }
 
 /* ---- directories ---- */
 
-/* The first bytes of a file without zero bytes, which UTF-16 has. */
+/* The first bytes of a file without zero bytes, so that a report in UTF-16 is not skipped. */
 static void head_read(const char *path, char head[HEAD_BYTES])
 {
     size_t length = 0;
@@ -194,10 +182,9 @@ static bool is_report(const FTSENT *file)
     const char *name = file->fts_name;
     const bool is_xml = text_ends(name, ".xml");
     char head[HEAD_BYTES];
-    struct stat st;
     if (!is_xml && !text_ends(name, ".json") && !text_ends(name, ".jsonl"))
         return false;
-    if (stat(file->fts_path, &st) || !S_ISREG(st.st_mode))
+    if (!file_is_regular(file->fts_path))
         return false;
 
     head_read(file->fts_path, head);
@@ -239,7 +226,6 @@ static bool tree_read(struct failed_tests *f, const char *path, struct drd_error
 
 bool failed_read(struct failed_tests *f, const char *path, struct drd_error *e)
 {
-    struct stat st;
-    const bool is_directory = strcmp(path, "-") != 0 && !stat(path, &st) && S_ISDIR(st.st_mode);
+    const bool is_directory = !text_is(path, "-") && file_is_directory(path);
     return is_directory ? tree_read(f, path, e) : file_read(f, path, e);
 }

@@ -49,7 +49,7 @@ void failed_output_set(struct failed_tests *f, struct failed_test *t, const stru
 /* Whether one more test may list this many others. A report with thousands of failures lists them for the first. */
 bool failed_may_list(struct failed_tests *f, size_t names);
 
-/* failed_log.c, failed_junit.c: `text` is UTF-8 without a byte order mark. */
+/* failed_log.c, failed_junit.c */
 bool failed_parse_log(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);
 bool failed_parse_junit(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);
 

@@ -80,17 +80,19 @@ static void case_take(void *context, const struct xml_report *x)
 
 bool failed_parse_junit(struct failed_tests *f, const char *text, size_t length, struct drd_error *e)
 {
-    /* A report that was converted from UTF-16 still declares that encoding. */
-    const bool is_latin = memmem(text, length < 100 ? length : 100, "8859-1", 6) != NULL;
     const size_t failed_before = f->count;
     struct order order = {.failed = f};
     struct xml_report x = {.take = case_take, .context = &order};
-    xml_report_begin(&x, is_latin ? NULL : "UTF-8");
+    xml_report_begin(&x);
 
     bool is_read = XML_Parse(x.parser, text, (int)length, XML_TRUE) == XML_STATUS_OK;
-    if (!is_read)
+    const enum XML_Error error = XML_GetErrorCode(x.parser);
+    if (error == XML_ERROR_UNKNOWN_ENCODING || error == XML_ERROR_INCORRECT_ENCODING)
+        error_set(e, DRD_EXIT_FATAL, "line 1: %s; convert the report with iconv -t UTF-8, and declare that encoding",
+                  XML_ErrorString(error));
+    else if (!is_read)
         error_set(e, DRD_EXIT_FATAL, "line %lu is damaged or cut off (%s); run the tests again for a new report",
-                  (unsigned long)XML_GetCurrentLineNumber64(x.parser), XML_ErrorString(XML_GetErrorCode(x.parser)));
+                  (unsigned long)XML_GetCurrentLineNumber64(x.parser), XML_ErrorString(error));
     else if (x.writer == XML_NO_JUNIT)
         is_read = error_set(e, DRD_EXIT_FATAL, "not a JUnit report: it has no testsuite element");
     else if (x.counts_failure && f->count == failed_before)

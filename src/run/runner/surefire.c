@@ -6,31 +6,6 @@
 
 #include "util/alloc.h"
 #include "util/text.h"
-#include "util/utf16.h"
-
-#define UNIT_LENGTH 6 /* of "\u00e9" */
-
-static bool is_unit(const char *text)
-{
-    return text_starts(text, "\\u") && strspn(text + 2, "0123456789abcdefABCDEF") >= 4;
-}
-
-/* The units in a row are converted together, because a character may take two. Returns the rest of the text. */
-static const char *units_write(const char *text, FILE *out)
-{
-    uint8_t *units = xmalloc(strlen(text));
-    size_t length = 0;
-    for (; is_unit(text); text += UNIT_LENGTH) {
-        const unsigned long unit = strtoul((char[]){text[2], text[3], text[4], text[5], '\0'}, NULL, 16);
-        units[length++] = (uint8_t)(unit >> 8);
-        units[length++] = (uint8_t)unit;
-    }
-    char *converted = utf16_text(units, length, true);
-    fputs(converted ? converted : "", out);
-    free(converted);
-    free(units);
-    return text;
-}
 
 static char *unescape(const char *text)
 {
@@ -39,8 +14,12 @@ static char *unescape(const char *text)
     size_t size;
     FILE *out = xopen_memstream(&plain, &size);
     while (*text && *text != '\n' && *text != '\r') {
-        if (is_unit(text)) {
-            text = units_write(text, out);
+        char bytes[4];
+        uint32_t code;
+        const size_t escaped = text_code_unescape(text, &code);
+        if (escaped) {
+            fwrite(bytes, 1, text_code_put(bytes, code), out);
+            text += escaped;
         } else if (*text == '\\' && text[1]) {
             const char *letter = strchr(letters, text[1]);
             fputc(letter ? "\t\n\r\f"[letter - letters] : text[1], out);

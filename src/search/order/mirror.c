@@ -5,11 +5,11 @@
 #include <fts.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/temporary.h"
 #include "util/text.h"
 
@@ -18,12 +18,11 @@
 #define LINKED_PARENTS 5
 
 /* The time tells later whether a run has changed the file. */
-static bool file_copy(const char *from, const char *to, const struct stat *st)
+static bool timed_copy(const char *from, const char *to, const struct stat *st)
 {
     const int in = open(from, O_RDONLY | O_CLOEXEC);
     const int out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, st->st_mode & 0777);
-    const bool is_copied = in >= 0 && out >= 0 && sendfile(out, in, NULL, (size_t)st->st_size) == st->st_size &&
-                           !futimens(out, (struct timespec[]){st->st_atim, st->st_mtim});
+    const bool is_copied = file_copy(in, out) && !futimens(out, (struct timespec[]){st->st_atim, st->st_mtim});
     close(in);
     close(out);
     return is_copied;
@@ -54,7 +53,7 @@ static bool tree_copy(struct mirror *m, const char *name, bool is_first)
         if (f->fts_info == FTS_D && (!*entry || !is_of_tools(f->fts_path)))
             is_good = !mkdir(to, 0700);
         else if (f->fts_info == FTS_F)
-            is_good = f->fts_statp->st_size < BYTES_MOST && file_copy(f->fts_path, to, f->fts_statp);
+            is_good = f->fts_statp->st_size < BYTES_MOST && timed_copy(f->fts_path, to, f->fts_statp);
         else
             is_good = !symlink(f->fts_path, to) && !fts_set(tree, f, FTS_SKIP);
         free(to);

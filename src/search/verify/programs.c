@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -131,17 +130,14 @@ static bool word_names(const char *word, const char *directory, const char *path
     return is_same;
 }
 
-static bool file_copy(int from, char *path)
+static bool copy_create(int from, char *path)
 {
     file_parents_make(path);
     const int to = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0700);
     if (to < 0)
         return false;
-    off_t at = 0;
-    ssize_t copied;
-    while ((copied = sendfile(to, from, &at, 1 << 30)) > 0)
-        ;
-    return !close(to) && !copied;
+    const bool is_copied = !lseek(from, 0, SEEK_SET) && file_copy(from, to);
+    return !close(to) && is_copied;
 }
 
 bool programs_link(const char *overlay, const char *path, const char *other)
@@ -175,7 +171,7 @@ static void jar_copy(const char *path, const char *copies)
         return;
 
     char *copy = xasprintf("%s%s", copies, path);
-    const bool is_copied = !fstat(fd, &file) && S_ISREG(file.st_mode) && file_copy(fd, copy);
+    const bool is_copied = !fstat(fd, &file) && S_ISREG(file.st_mode) && copy_create(fd, copy);
     if (!is_copied || utimensat(AT_FDCWD, copy, (struct timespec[]){file.st_atim, file.st_mtim}, 0))
         unlink(copy);
     free(copy);
@@ -213,7 +209,7 @@ static void program_restore(int fd, const char *place, char **command, const cha
 {
     char *copy = xasprintf("%s%s", copies, place);
     const bool is_first = text_is(*command, text_base_name(place)) || word_names(*command, directory, place);
-    if (file_copy(fd, copy) && is_first) {
+    if (copy_create(fd, copy) && is_first) {
         free(*command);
         *command = xstrdup(copy);
     }

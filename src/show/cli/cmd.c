@@ -117,37 +117,12 @@ const volatile int *cmd_catch_stop(void)
     return &stop;
 }
 
-/* Edit distance with a bound on the words' length: for suggestions only. */
-static size_t distance(const char *a, const char *b)
-{
-    enum { LONGEST = 24 };
-    size_t row[LONGEST + 1], la = strlen(a), lb = strlen(b);
-    if (la > LONGEST || lb > LONGEST)
-        return LONGEST;
-    for (size_t j = 0; j <= lb; j++)
-        row[j] = j;
-    for (size_t i = 1; i <= la; i++) {
-        size_t diagonal = row[0];
-        row[0] = i;
-        for (size_t j = 1; j <= lb; j++) {
-            size_t best = diagonal + (a[i - 1] != b[j - 1]);
-            diagonal = row[j];
-            if (row[j] + 1 < best)
-                best = row[j] + 1;
-            if (row[j - 1] + 1 < best)
-                best = row[j - 1] + 1;
-            row[j] = best;
-        }
-    }
-    return row[lb];
-}
-
 static int unknown_command(const char *name)
 {
     const char *nearest = NULL;
     size_t best = 3; /* two slips at most */
     for (size_t i = 0; i < cmd_count; i++) {
-        size_t d = distance(name, cmd_table[i]->name);
+        size_t d = text_distance(name, cmd_table[i]->name);
         if (d < best && d < strlen(name)) {
             best = d;
             nearest = cmd_table[i]->name;
@@ -260,13 +235,15 @@ static bool probe_file_check(struct drd_error *e)
 }
 
 /* A mistake in the file shows before any run is made. */
-static bool probes_choose(struct drd_error *e)
+static bool probes_choose(const struct drd_command *command, struct drd_error *e)
 {
     if ((common.jvm || common.jvm_probes) && !jvm_agent_enable(common.jvm_probes, e))
         return false;
     if (common.states)
         states_option_choose();
     if (common.probes && !(own_probes_choose(common.probes, e) && probe_file_check(e)))
+        return false;
+    if (!common.probes && (command->flags & CMD_PROBES) && !own_probes_check_project(e))
         return false;
     return !common.watch_state || watch_enable(NULL, e);
 }
@@ -317,7 +294,7 @@ static int run(struct cmd_context *c)
     if (c->json)
         guard_pass_data();
     bool can_run = !(c->command->flags & CMD_DRIVES) || installed_drives(&c->error);
-    can_run = can_run && allowance_variable_check(&c->error) && probes_choose(&c->error);
+    can_run = can_run && allowance_variable_check(&c->error) && probes_choose(c->command, &c->error);
     if (can_run)
         java_lines_choose(c);
     int code = can_run ? c->command->run(c) : cmd_failed(c);

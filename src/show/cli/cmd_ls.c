@@ -97,7 +97,6 @@ static uint64_t count_probed_nodes(struct store *s)
 
 static void run_read(struct listed_run *r, struct store *s)
 {
-    struct tm utc = {0};
     r->command = store_fact_text(s, "command");
     r->typed = service_command_text(s);
     r->notes = store_fact_text(s, "notes");
@@ -105,8 +104,7 @@ static void run_read(struct listed_run *r, struct store *s)
     store_fact(s, "exit_status", r->exit_status, sizeof r->exit_status);
     if (store_is_unfinished(s))
         r->verdict = "unfinished";
-    if (strptime(r->started, "%Y-%m-%dT%H:%M:%S", &utc))
-        r->began = timegm(&utc);
+    r->began = store_fact_time(s, "started") / 1000 ?: r->began;
     count_nodes(s, r);
 }
 

@@ -10,7 +10,6 @@
 
 #define FIRST_LINE 256
 #define COMPOSE_KEY "services:"
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 static void first_line_read(const char *path, char line[FIRST_LINE])
 {
@@ -70,7 +69,7 @@ bool service_script_check(char *const *command, struct drd_error *e)
                          *command);
     char line[FIRST_LINE];
     first_line_read(*command, line);
-    if (text_ends(line, "\r\n") || text_starts(line, BYTE_ORDER_MARK))
+    if (text_ends(line, "\r\n") || textfile_mark_length(line))
         return error_set(e, DRD_EXIT_USAGE, "%.200s: a shell cannot run a script with CRLF or a BOM; use dos2unix",
                          *command);
     return true;

@@ -11,6 +11,7 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <time.h>
@@ -63,16 +64,6 @@ struct pcapng {
 };
 
 /* --- the head of the file --- */
-
-/* "2026-11-23T18:32:47.722Z" */
-static uint64_t parse_started(const char *text)
-{
-    struct tm tm = {.tm_isdst = 0};
-    const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &tm);
-    time_t seconds = rest ? timegm(&tm) : -1;
-    double fraction = rest && *rest == '.' ? strtod(rest, NULL) : 0;
-    return seconds > 0 ? (uint64_t)seconds * 1000000000 + (uint64_t)(fraction * 1000) * 1000000 : 0;
-}
 
 static void write_head(struct pcapng *x)
 {
@@ -386,13 +377,11 @@ static void on_event(void *context, const struct trace_event *event)
 static bool pcapng_write(const struct export_run *run, FILE *out, struct export_result *result, struct drd_error *e)
 {
     struct pcapng x = {.run = run, .out = out};
-    char started[64] = "";
     const struct feed_listener listener = {
         .context = &x, .out = out, .event = on_event, .opened = on_opened, .closed = on_closed,
         .freed = on_freed, .bytes = on_bytes, .sent = on_sent, .received = on_received, .lost = on_lost,
     };
-    store_fact(run->store, "started", started, sizeof started);
-    x.epoch = parse_started(started);
+    x.epoch = (uint64_t)MAX(store_fact_time(run->store, "started"), 0) * 1000000;
     run_nodes_init(&x.nodes, run->process, run->processes);
     /* A capture holds the bytes of the wire. Messages in the plain text of TLS have other offsets. */
     const bool was_hidden = derived_is_hidden(run->store);

@@ -101,49 +101,8 @@ static void no_prefix(void **state)
     failure_fini(&f);
 }
 
-struct collected_text {
-    char text[256];
-    size_t length;
-};
-
-static void collect(void *context, const char *text, size_t length)
-{
-    struct collected_text *c = context;
-    memcpy(c->text + c->length, text, length);
-    c->length += length;
-    c->text[c->length] = '\0';
-}
-
-/* In pieces of any length, big and little, with and without a mark; UTF-8 goes on behind it. */
-static void encodings(void **state)
-{
-    (void)state;
-    static const char little[] = "\xff\xfe"
-                                 "n\0"
-                                 "\xe4\0"
-                                 "h\0"
-                                 "\x3d\xd8\x00\xde"
-                                 "!\0"
-                                 "\n"; /* the last zero ends the string */
-    static const char big[] = "\0n\0 \0f\0e\0l\0l\0\n";
-    for (size_t piece = 2; piece < sizeof little; piece++) {
-        struct encoding c = {0};
-        struct collected_text got = {.length = 0};
-        for (size_t at = 0; at < sizeof little; at += piece) {
-            size_t rest = sizeof little - at;
-            encoding_feed(&c, little + at, rest < piece ? rest : piece, collect, &got);
-        }
-        assert_string_equal(got.text, "\xef\xbb\xbfn\xc3\xa4h\xf0\x9f\x98\x80!\n");
-        got.length = 0;
-        encoding_feed(&c, big, sizeof big - 1, collect, &got);
-        encoding_feed(&c, "n2 fell too\n", 12, collect, &got);
-        assert_string_equal(got.text, "n fell\nn2 fell too\n");
-    }
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(collected), cmocka_unit_test(no_prefix),
-                                       cmocka_unit_test(encodings)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(collected), cmocka_unit_test(no_prefix),};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 
 #include "lib/check.h"
 #include "util/alloc.h"
+#include "util/textfile.h"
 
 #define SEEDS 300
 #define COUNT(list) (sizeof(list) / sizeof *(list))
@@ -89,16 +90,10 @@ static char *lines_change(const char *log, unsigned *seed)
 
 static struct buffer encode(const char *ascii, unsigned *seed)
 {
-    enum { UTF_8, LITTLE, BIG };
-    static const char *const marks[] = {"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"};
-    const size_t encoding = draw(seed, COUNT(marks));
     struct buffer bytes = {0};
     if (draw(seed, 2))
-        buffer_add(&bytes, marks[encoding], strlen(marks[encoding]));
-    for (; *ascii; ascii++) {
-        const char padded[] = {0, *ascii, 0};
-        buffer_add(&bytes, padded + (encoding != BIG), encoding == UTF_8 ? 1 : 2);
-    }
+        buffer_add(&bytes, TEXTFILE_MARK, strlen(TEXTFILE_MARK));
+    buffer_add(&bytes, ascii, strlen(ascii));
     return bytes;
 }
 

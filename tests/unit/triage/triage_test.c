@@ -145,7 +145,7 @@ static void an_old_line_covers_the_oldest_failure(void **state)
     triage_fini(&t);
 }
 
-static void a_list_of_windows_is_read(void **state)
+static void a_list_of_windows_is_read_if_it_is_utf8(void **state)
 {
     struct triage t = {0};
     char wide[64] = "\xff\xfe";
@@ -163,9 +163,9 @@ static void a_list_of_windows_is_read(void **state)
     int fd = mkstemp(file);
     assert_int_equal(write(fd, wide, 2 + 2 * strlen(line)), 2 + 2 * strlen(line));
     close(fd);
-    assert_true(triage_known(&t, file, &e));
+    assert_false(triage_known(&t, file, &e));
     unlink(file);
-    assert_int_equal(triage_new(&t), 0);
+    assert_non_null(strstr(e.message, "iconv -f UTF-16 -t UTF-8 /tmp/drd-known-"));
     triage_fini(&t);
 }
 
@@ -628,7 +628,7 @@ int main(void)
         cmocka_unit_test(runs_of_one_fingerprint_are_a_group),
         cmocka_unit_test(what_is_known_is_not_new),
         cmocka_unit_test(an_old_line_covers_the_oldest_failure),
-        cmocka_unit_test(a_list_of_windows_is_read),
+        cmocka_unit_test(a_list_of_windows_is_read_if_it_is_utf8),
         cmocka_unit_test(what_is_of_one_run_goes),
         cmocka_unit_test(a_broken_rule_is_a_failure_if_asked_for),
         cmocka_unit_test(nothing_judged_is_no_success),

@@ -8,6 +8,7 @@
 #include "protocol/adapters/kraft.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "util/textfile.h"
 
 #define SMALL_FILE_MOST 65536
 #define OFFSET_DIGITS 20
@@ -17,7 +18,7 @@
 static void property_find(const uint8_t *data, size_t size, const char *key, char out[RAFT_NODE_NAME])
 {
     char *text = xasprintf("%.*s", (int)size, (const char *)data);
-    char *rest = strncmp(text, "\xef\xbb\xbf", 3) ? text : text + 3;
+    char *rest = text + textfile_mark_length(text);
     for (char *line; (line = strsep(&rest, "\r\n"));) {
         line += strspn(line, " \t");
         const size_t length = strcspn(line, " \t=:");
