@@ -55,6 +55,30 @@ bool file_copy(int from, int to)
     return !copied;
 }
 
+size_t file_head_read(const char *path, char *out, size_t size)
+{
+    size_t length = 0;
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    for (ssize_t n; fd >= 0 && length + 1 < size && (n = read(fd, out + length, size - 1 - length)) > 0;)
+        length += (size_t)n;
+    if (fd >= 0)
+        close(fd);
+    out[length] = '\0';
+    return length;
+}
+
+bool file_link_read(const char *path, char *out, size_t size)
+{
+    const ssize_t length = readlink(path, out, size - 1);
+    out[length > 0 ? length : 0] = '\0';
+    return length > 0;
+}
+
+bool file_directory_make(const char *path)
+{
+    return !mkdir(path, 0700) || errno == EEXIST;
+}
+
 bool file_is_regular(const char *path)
 {
     struct stat st;

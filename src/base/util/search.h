@@ -5,6 +5,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* -1, 0 or 1, for two numbers of any type. */
+#define NUMBER_ORDER(a, b) (((a) > (b)) - ((a) < (b)))
+
+static inline uint64_t number_distance(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : b - a;
+}
+
 /* Compares two uint64_t for qsort. */
 static inline int number_order(const void *a, const void *b)
 {

@@ -33,6 +33,32 @@ bool text_ends(const char *text, const char *end);
 bool text_ends_path(const char *path, const char *end); /* with whole components: "raft/node.go", but not "ode.go" */
 bool text_is_below(const char *path, const char *parent); /* "a/b" is below "a", but "a" and "ab" are not */
 
+/* ---- text_parts.c ---- */
+
+const char *text_below(const char *path, const char *parent); /* "b" in that example; NULL if it is not below */
+const char *text_after(const char *text, const char *start);  /* NULL if the text starts differently */
+const char *text_without(const char *text, const char *start); /* the whole text in that case */
+const char *text_unindented(const char *text);                 /* without blanks and tabs at its start */
+const char *text_next_line(const char *text);                  /* after the next '\n', or else at the end */
+bool text_ends_caseless(const char *text, const char *end);
+bool text_has_word(const char *text, const char *word); /* with no text_is_in_word on either side; false for "" */
+/* Whether bytes without a zero at their end are, start with or end with a text. */
+bool text_bytes_are(const void *bytes, size_t length, const char *text);
+bool text_bytes_start(const void *bytes, size_t length, const char *start);
+bool text_bytes_end(const void *bytes, size_t length, const char *end);
+/* False unless the whole text is decimal digits, and their number fits. */
+bool text_decimal(const char *text, uint64_t *out);
+void text_trim_end(char *text, const char *characters);
+/* Prints after the text that `out` has already, and cuts to fit. False: it was cut. */
+bool text_appendf(char *out, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
+
+static inline const char *text_plural(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+/* ---- text.c ---- */
+
 /* These try each word of a list that ends with NULL. */
 bool text_is_any(const char *text, const char *const *word);
 bool text_starts_any(const char *text, const char *const *start);
