@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/digits.h"
 #include "util/text.h"
 
 #define EXACT (INT64_C(1) << 53) /* integers up to here survive a double */
@@ -139,8 +140,7 @@ void jw_hex(struct json_writer *j, const void *data, size_t length)
 {
     separate(j);
     putc('"', j->out);
-    for (size_t i = 0; i < length; i++)
-        fprintf(j->out, "%02x", ((const unsigned char *)data)[i]);
+    hex_print(data, length, j->out);
     putc('"', j->out);
     finish(j);
 }

@@ -133,11 +133,6 @@ static bool is_quote(char c)
     return c == '"' || c == '\'';
 }
 
-static bool is_in_word(char c)
-{
-    return isalnum((unsigned char)c) || c == '_';
-}
-
 /* A token is a quoted string, a word or another character. A string that was cut has no closing quote. */
 static size_t token_length(const char *text)
 {
@@ -148,7 +143,7 @@ static size_t token_length(const char *text)
             length += text[length] == '\\' && text[length + 1] ? 2 : 1;
         return length + (text[length] != '\0');
     }
-    while (is_in_word(*text) && is_in_word(text[length]))
+    while (text_is_in_word(*text) && text_is_in_word(text[length]))
         length++;
     return length;
 }
@@ -175,7 +170,7 @@ static bool assigns_secret(const char *text, size_t length, size_t at)
     while (end && (is_quote(text[end - 1]) || text[end - 1] == '\\' || text[end - 1] == ' '))
         end--;
     size_t start = end;
-    while (start && (is_in_word(text[start - 1]) || text[start - 1] == '-'))
+    while (start && (text_is_in_word(text[start - 1]) || text[start - 1] == '-'))
         start--;
     const bool has_syntax = text[at] == '=' || end < at || strchr("\"'\\{[", text[at + 1]);
     return has_syntax && secret_is_name(text + start, end - start);

@@ -1,6 +1,6 @@
 #include "util/sha256.h"
 
-#include <stdio.h>
+#include "util/digits.h"
 
 void sha256_of(const void *data, size_t length, uint8_t out[SHA256_SIZE])
 {
@@ -12,6 +12,5 @@ void sha256_of(const void *data, size_t length, uint8_t out[SHA256_SIZE])
 
 void sha256_text(const uint8_t digest[SHA256_SIZE], char out[SHA256_TEXT])
 {
-    for (size_t i = 0; i < SHA256_SIZE; i++)
-        snprintf(out + 2 * i, 3, "%02x", digest[i]);
+    hex_write(digest, SHA256_SIZE, out);
 }

@@ -219,7 +219,7 @@ bool text_ends(const char *text, const char *end)
 
 bool text_is_below(const char *path, const char *parent)
 {
-    return text_starts(path, parent) && path[strlen(parent)] == '/';
+    return text_below(path, parent) != NULL;
 }
 
 bool text_ends_path(const char *path, const char *end)

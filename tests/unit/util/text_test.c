@@ -165,12 +165,37 @@ static void copies(void **state)
     assert_string_equal(out, "1844674");
 }
 
+static void escapes(void **state)
+{
+    (void)state;
+    uint32_t code;
+    char bytes[5] = "";
+    assert_int_equal(text_code_unescape("\\ud83d\\ude00!", &code), 12);
+    assert_int_equal(text_code_put(bytes, code), 4);
+    assert_string_equal(bytes, "\xf0\x9f\x98\x80");
+    assert_int_equal(text_code_unescape("\\u00E9f", &code), 6);
+    assert_int_equal(code, 0xe9);
+    assert_int_equal(text_code_unescape("\\U0010ffff", &code), 10);
+    static const char *const wrong[] = {"", "\\u12", "\\u0000", "\\ud83d", "\\ude00\\ude00", "\\U00110000", "\\u+123"};
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_int_equal(text_code_unescape(wrong[i], &code), 0);
+}
+
+static void distances(void **state)
+{
+    (void)state;
+    assert_int_equal(text_distance("Explain", "explain"), 0);
+    assert_int_equal(text_distance("expalin", "explain"), 2);
+    assert_int_equal(text_distance("", "log"), 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sizes), cmocka_unit_test(durations), cmocka_unit_test(counts), cmocka_unit_test(members),
         cmocka_unit_test(quotes), cmocka_unit_test(dumps),
         cmocka_unit_test(words_of_a_shell), cmocka_unit_test(ends), cmocka_unit_test(signals), cmocka_unit_test(plain), cmocka_unit_test(visible), cmocka_unit_test(copies),
+        cmocka_unit_test(escapes), cmocka_unit_test(distances),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
