@@ -9,7 +9,9 @@
 #include <xxhash.h>
 
 #include "formats/fields.h"
+#include "formats/http.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define REQUESTS_MOST 20000
@@ -53,22 +55,22 @@ static void put_content(const char *text, size_t length, bool is_shown, char *ou
         put_line(text, length, out, size);
     else if (is_shown)
         snprintf(out + used, size - used, "%zu%s byte%s", length, length == OBSERVED_HEARD ? " or more" : "",
-                 length == 1 ? "" : "s");
+                 text_plural(length));
 }
 
 /* A chunked body starts with the size of its first chunk, which is not part of the content. */
 static void put_body(const char *head, size_t length, bool is_shown, char *out, size_t size)
 {
-    const char *blank = strstr(head, "\r\n\r\n"), *end = head + length;
-    const char *encoding = strcasestr(head, "\r\nTransfer-Encoding: chunked");
-    if (!blank || blank + 4 > end)
+    const size_t head_length = http_head_length(head, strnlen(head, length));
+    if (!head_length)
         return;
-    const char *body = blank + 4;
-    const char *chunk = encoding && encoding < body ? memmem(body, (size_t)(end - body), "\r\n", 2) : NULL;
-    if (chunk)
-        put_content(chunk + 2, MIN((size_t)(end - chunk - 2), strtoul(body, NULL, 16)), is_shown, out, size);
+    const char *body = head + head_length;
+    const size_t rest = length - head_length;
+    const struct http_chunk_line chunk = http_chunk_line_read(body, rest);
+    if (chunk.length && http_is_chunked(head, head_length))
+        put_content(body + chunk.length, MIN(rest - chunk.length, chunk.size), is_shown, out, size);
     else
-        put_content(body, (size_t)(end - body), is_shown, out, size);
+        put_content(body, rest, is_shown, out, size);
 }
 
 static void put_message(const char *text, size_t length, bool is_answer, bool is_shown, char *out, size_t size)
@@ -174,11 +176,11 @@ static void client_see(struct observed *o, const struct exchange *x)
 static void describe_request(struct observed_request *q, const char *text, size_t length)
 {
     char plain[OBSERVED_HEARD + 1];
-    const char *body = strstr(text, "\r\n\r\n");
+    const size_t head = http_head_length(text, strlen(text));
     observed_request_words(text, length, q->text, sizeof q->text);
     if (is_http(text) && *q->text) {
         size_t used = strlen(q->text);
-        if (body && body[4] && used + 8 < sizeof q->text) {
+        if (head && text[head] && used + 8 < sizeof q->text) {
             memcpy(q->text + used, ": ", 3);
             put_body(text, length, true, q->text, sizeof q->text);
         }
@@ -211,13 +213,13 @@ static void exchange_see(void *o, const struct exchange *x)
 
 static int latest_first(const void *a, const void *b)
 {
-    return (observed_time(a) < observed_time(b)) - (observed_time(a) > observed_time(b));
+    return NUMBER_ORDER(observed_time(b), observed_time(a));
 }
 
 static int earliest_first(const void *a, const void *b)
 {
     const struct observed_request *x = a, *y = b;
-    return (x->at.time > y->at.time) - (x->at.time < y->at.time);
+    return NUMBER_ORDER(x->at.time, y->at.time);
 }
 
 struct observed *observed_create(const struct store_process *process, size_t processes, const struct flow_at *until)

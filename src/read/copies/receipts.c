@@ -2,7 +2,9 @@
 #include <string.h>
 
 #include "copies/tracker.h"
+#include "formats/http.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define LATEST_NOTICE UINT64_C(100000000) /* ns that a client may take from the receive to reading its clock */
 #define ROUNDING UINT64_C(1000)           /* ns: of an age with six decimals */
@@ -24,9 +26,10 @@ static void answer_see(struct tracker *t, struct copies_answer *a, const uint8_t
         t->on_connection.answer.sent = t->now;
         t->overtaken = NULL;
     }
-    if (!data || length < strlen("HTTP/1.1 200") || memcmp(data, "HTTP/1.", strlen("HTTP/1.")) != 0)
+    const int status = http_status(data, length);
+    if (!status)
         return;
-    memcpy(a->status, data + strlen("HTTP/1.1 "), sizeof a->status - 1);
+    text_number((uint64_t)status, a->status, sizeof a->status);
     if (a->is_awaited && *a->status == '2')
         t->all->answer = *a;
     a->is_awaited &= *a->status == '1';

@@ -213,30 +213,11 @@ static void values_find(const struct finder *f, const uint8_t *data, size_t leng
 
 /* ---- HTTP/1 (RFC 9112) ---- */
 
-/* Returns the offset after the chunks. `end` gets the offset after their last byte of content. */
-static size_t chunks_join(const uint8_t *data, size_t length, size_t at, struct buffer *body, size_t *end)
-{
-    for (const uint8_t *line; at < length && isxdigit(data[at]) && (line = memchr(data + at, '\n', length - at));) {
-        const size_t size = strtoull((const char *)data + at, NULL, 16);
-        at = (size_t)(line + 1 - data);
-        if (!size) { /* Trailers may come before the empty line. */
-            const uint8_t *blank = memmem(line, length - at + 1, "\n\r\n", 3);
-            return blank ? (size_t)(blank + 3 - data) : length;
-        }
-        if (size > length - at)
-            break;
-        buffer_add(body, data + at, size);
-        *end = at + size;
-        at = *end + strlen("\r\n");
-    }
-    return length;
-}
-
 /* The values of a compressed body are complete only at its end, which is f->next.end. */
-static void content_read(struct finder *f, const char *head, const uint8_t *data, size_t length)
+static void content_read(struct finder *f, bool is_encoded, const uint8_t *data, size_t length)
 {
     struct inflated plain = {0};
-    if (strcasestr(head, "\nContent-Encoding:"))
+    if (is_encoded)
         inflated_add(&plain, data, length);
     f->is_compressed = plain.done;
     if (plain.done)
@@ -246,35 +227,46 @@ static void content_read(struct finder *f, const char *head, const uint8_t *data
     inflated_fini(&plain);
 }
 
-/* Returns the offset after the body that begins at `at`. */
-static size_t body_read(struct finder *f, const char *head, const uint8_t *data, size_t length, size_t at)
+/* Returns the offset after the chunks that begin at `at`. */
+static size_t chunks_read(struct finder *f, bool is_encoded, const uint8_t *data, size_t length, size_t at)
 {
-    const long status = text_starts(head, "HTTP/") ? strtol(strchrnul(head, ' '), NULL, 10) : 0;
+    struct buffer body = {0};
+    const struct http_chunks chunks = http_chunks_join(data + at, length - at, &body);
+    f->next.end = at + chunks.content_end;
+    content_read(f, is_encoded, body.data, body.length);
+    free(body.data);
+
+    /* Trailers may come before the empty line. */
+    const size_t line_end = at + chunks.trailers - 1;
+    const uint8_t *blank = chunks.trailers ? memmem(data + line_end, length - line_end, "\n\r\n", 3) : NULL;
+    return blank ? (size_t)(blank + 3 - data) : length;
+}
+
+/* Returns the offset after the body that follows the head at `at`. */
+static size_t body_read(struct finder *f, const uint8_t *data, size_t length, size_t at, size_t head_length)
+{
+    const uint8_t *head = data + at;
+    const int status = http_status(head, head_length);
+    at += head_length;
     if (status / 100 == 1)
         return status == 101 ? length : at;
 
     f->next = (struct tree_message){.call = f->next.call + 1, .is_answer = status != 0};
-    const size_t target = http_target_length((const uint8_t *)head, strlen(head));
+    const size_t target = http_target_length(head, head_length);
     if (target) {
-        const char *path = strchr(head, '/');
-        snprintf(f->next.label, sizeof f->next.label, "%.*s", (int)(head + target - path), path);
+        const uint8_t *path = memchr(head, '/', target);
+        snprintf(f->next.label, sizeof f->next.label, "%.*s", (int)(head + target - path), (const char *)path);
     }
     /* The answer to HEAD describes a body, but has none. */
-    const bool is_answer_next = length - at >= strlen("HTTP/1.") && !memcmp(data + at, "HTTP/1.", strlen("HTTP/1."));
-    if (status && is_answer_next)
+    if (status && text_bytes_start(data + at, length - at, "HTTP/1."))
         return at;
-    if (strcasestr(head, "\nTransfer-Encoding: chunked")) {
-        struct buffer body = {0};
-        at = chunks_join(data, length, at, &body, &f->next.end);
-        content_read(f, head, body.data, body.length);
-        free(body.data);
-        return at;
-    }
-    const char *stated = strcasestr(head, "\nContent-Length:");
+    const bool is_encoded = http_has_header(head, head_length, "Content-Encoding");
+    if (http_is_chunked(head, head_length))
+        return chunks_read(f, is_encoded, data, length, at);
     const bool lasts_to_end = status && status != 204 && status != 304;
-    const size_t size = stated ? strtoull(strchr(stated, ':') + 1, NULL, 10) : lasts_to_end ? length : 0;
+    const size_t size = http_content_length(head, head_length, lasts_to_end ? length : 0);
     f->next.end = at + MIN(size, length - at);
-    content_read(f, head, data + at, f->next.end - at);
+    content_read(f, is_encoded, data + at, f->next.end - at);
     return f->next.end;
 }
 
@@ -292,12 +284,8 @@ void trees_find(const uint8_t *data, size_t length, tree_fn fn, void *context)
         values_find(&f, data, length);
         return;
     }
-    const uint8_t *blank;
-    for (size_t at = 0; at < length && (blank = memmem(data + at, length - at, "\r\n\r\n", 4));) {
-        char *head = xstrndup((const char *)data + at, (size_t)(blank - data) - at);
-        at = body_read(&f, head, data, length, (size_t)(blank + 4 - data));
-        free(head);
-    }
+    for (size_t at = 0, head; (head = http_head_length(data + at, length - at));)
+        at = body_read(&f, data, length, at, head);
 }
 
 /* ---- trees in trees ---- */

@@ -17,6 +17,7 @@
 #include "trace/sizes.h"
 #include "util/alloc.h"
 #include "util/map.h"
+#include "util/text.h"
 
 #define HTTP_LOOKED_AT 2048
 #define TARGET_MOST 95
@@ -388,11 +389,11 @@ static void on_opened(void *context, struct flow_connection *pair, struct flow_e
 /* The first line of the body if it is short text, else the reason phrase. */
 static void response_text(const char *response, char *out, size_t size)
 {
-    const char *body = strstr(response, "\r\n\r\n");
-    const char *text = body ? body + 4 : "";
-    const size_t chunk_size = strspn(text, "0123456789abcdefABCDEF");
-    if (chunk_size && !strncmp(text + chunk_size, "\r\n", 2))
-        text += chunk_size + 2;
+    const size_t head = http_head_length(response, strlen(response));
+    const char *text = head ? response + head : "";
+    const struct http_chunk_line chunk = http_chunk_line_read(text, strlen(text));
+    if (chunk.digits && text_starts(text + chunk.digits, "\r\n"))
+        text += chunk.length;
     if (!isgraph((unsigned char)*text) || *text == '<')
         text = response + strlen("HTTP/1.1 400 ");
     static const char key[] = "{\"error\":\"";
@@ -406,14 +407,14 @@ static void see_response(struct collector *c, struct flow_end *end, const struct
                          size_t length, const struct flow_at *at)
 {
     char response[HTTP_LOOKED_AT];
-    if (length < 14 || memcmp(data, "HTTP/1.", 7) != 0 || (data[9] != '4' && data[9] != '5'))
+    const int status = http_status(data, length);
+    if (status < 400 || status > 599)
         return;
     snprintf(response, sizeof response, "%.*s", (int)(length < sizeof response ? length : sizeof response - 1),
              (const char *)data);
     if (strlen(response) < 14)
         return;
 
-    const int status = (int)strtol(response + 9, NULL, 10);
     const struct store_process *server = owner_of(c, end);
     const struct store_process *client = owner_of(c, end->connection->end[FLOW_CONNECTED]);
     const uint64_t key = records_key(c, INCIDENT_HTTP_ERROR, server, records_key(c, 0, client, (uint64_t)status));

@@ -114,11 +114,10 @@ static void request_see(struct exchanges *all, struct talk *t, const struct flow
 static void answer_see(struct talk *t, const struct flow_end *end, const uint8_t *data, size_t length,
                        const struct flow_at *at)
 {
-    static const char interim[] = "HTTP/1.1 100 ";
     struct exchange *x = &t->view[end->side];
     if (end->side == FLOW_ACCEPTED) {
         x->served = t->view[FLOW_CONNECTED].served = *at;
-        if (data && length >= strlen(interim) && !memcmp(data, interim, strlen(interim)))
+        if (length > strlen("HTTP/1.1 100") && http_status(data, length) == 100)
             return;
     }
 

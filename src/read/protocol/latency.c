@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "formats/http.h"
 #include "protocol/http2.h"
 #include "protocol/latency_kinds.h"
 #include "util/alloc.h"
@@ -218,17 +219,16 @@ static void see_request(struct latency_talk *t, const uint8_t *data, size_t leng
 static void see_answer(struct latencies *all, struct latency_talk *t, const struct flow_end *end, const uint8_t *data,
                        size_t length, const struct flow_at *at)
 {
-    const size_t code = strlen("HTTP/1.1 ");
-    const bool has_status = t->mode == TALK_HTTP1 && data && length >= code + 3 && !memcmp(data, "HTTP/1.", code - 2);
-    if (has_status && !memcmp(data + code, "101", 3))
+    const int status = t->mode == TALK_HTTP1 ? http_status(data, length) : 0;
+    if (status == 101)
         t->mode = TALK_IGNORED;
-    if (has_status && data[code] == '1')
+    if (status / 100 == 1)
         return;
 
     if (!t->turn.at.process && t->mode == TALK_TURNS && t->latest && at->time > t->latest + PAUSE)
         t->unasked = at->time;
     if (t->mode == TALK_TURNS || latency_is_http(&t->turn.head))
-        request_end(all, t, end, &t->turn, has_status && data[code] == '5' ? FAILED : ANSWERED, at);
+        request_end(all, t, end, &t->turn, status / 100 == 5 ? FAILED : ANSWERED, at);
     t->turn.at.process = 0;
 }
 

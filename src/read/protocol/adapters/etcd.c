@@ -6,13 +6,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "formats/http.h"
 #include "protocol/adapters/etcd.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
 
 #define HEAD_MAX 8192            /* of a request or an answer, without its body */
 #define RAFT_MAX (512u << 20)    /* bytes of one message: etcd refuses larger ones (msg_codec.go) */
-#define LINE_CLUSTER "X-Etcd-Cluster-Id: "
+#define HEADER_CLUSTER "X-Etcd-Cluster-Id"
+#define LINE_CLUSTER HEADER_CLUSTER ": "
 
 /* way->kept */
 enum { STREAM, CHUNK, TERM, INDEX, TO };
@@ -29,31 +31,15 @@ static bool begins(const uint8_t *bytes, size_t length, const char *with)
 
 static size_t head_length(const uint8_t *bytes, size_t length)
 {
-    const uint8_t *end = memmem(bytes, length < HEAD_MAX ? length : HEAD_MAX, "\r\n\r\n", 4);
-    return end ? (size_t)(end - bytes) + 4 : 0;
-}
-
-/* The value of a header ("Content-Length: "); "" where it is not there. Go writes their names always alike. */
-static void head_value(const uint8_t *head, size_t length, const char *name, char *out, size_t size)
-{
-    size_t n = strlen(name);
-    const uint8_t *line = memmem(head, length, name, n), *end = line ? memchr(line, '\r', length - (size_t)(line - head)) : NULL;
-    *out = '\0';
-    if (end && line > head && line[-1] == '\n')
-        snprintf(out, size, "%.*s", (int)(end - line - (ptrdiff_t)n), (const char *)line + n);
-}
-
-static bool head_is_chunked(const uint8_t *head, size_t length)
-{
-    return memmem(head, length, "\r\nTransfer-Encoding: chunked\r\n", 30) != NULL;
+    return http_head_length(bytes, length < HEAD_MAX ? length : HEAD_MAX);
 }
 
 /* An answer whose body is a stream: any other that is chunked has a type of its own. Up to etcd 3.2 Go's library names one for it. */
 static bool head_begins_stream(const uint8_t *head, size_t length)
 {
     char type[8];
-    head_value(head, length, "Content-Type: ", type, sizeof type);
-    return begins(head, length, "HTTP/1.1 200 ") && (!*type || !strcmp(type, "text/pl")) && head_is_chunked(head, length);
+    http_header_copy(head, length, "Content-Type", type, sizeof type);
+    return http_status(head, length) == 200 && (!*type || !strcmp(type, "text/pl")) && http_is_chunked(head, length);
 }
 
 /* A member's requests, and its answers to them: these name the cluster first. */
@@ -244,7 +230,6 @@ static size_t chunked_frame(struct way *way, const uint8_t *bytes, size_t length
 /* What all requests and answers are that are no stream: a head, and a body of known length or in chunks. */
 static size_t frame(struct way *way, const uint8_t *bytes, size_t length)
 {
-    char size[24];
     if (way->kept[STREAM])
         return stream_frame(way, bytes, length);
     size_t head = head_length(bytes, length);
@@ -252,10 +237,9 @@ static size_t frame(struct way *way, const uint8_t *bytes, size_t length)
         return length < HEAD_MAX ? 0 : WAY_FOREIGN;
     if (head_begins_stream(bytes, head))
         return head;
-    if (head_is_chunked(bytes, head))
+    if (http_is_chunked(bytes, head))
         return chunked_frame(way, bytes, length, head);
-    head_value(bytes, head, "Content-Length: ", size, sizeof size);
-    size_t body = (size_t)strtoul(size, NULL, 10);
+    size_t body = http_content_length(bytes, head, 0);
     return body > RAFT_MAX ? WAY_FOREIGN : head + body;
 }
 
@@ -384,9 +368,9 @@ static void peer_addresses(struct walk *w, char *urls, const char *id)
 static void introduce(struct walk *w, const struct way *way, const struct flow_at *at, const uint8_t *head, size_t length)
 {
     char urls[512], id[RAFT_NODE_NAME], cluster[RAFT_NODE_NAME];
-    head_value(head, length, "X-Server-From: ", id, sizeof id);
-    head_value(head, length, LINE_CLUSTER, cluster, sizeof cluster);
-    head_value(head, length, "X-Peerurls: ", urls, sizeof urls);
+    http_header_copy(head, length, "X-Server-From", id, sizeof id);
+    http_header_copy(head, length, HEADER_CLUSTER, cluster, sizeof cluster);
+    http_header_copy(head, length, "X-Peerurls", urls, sizeof urls);
     if (!*id)
         return;
     peer_addresses(w, urls, id);

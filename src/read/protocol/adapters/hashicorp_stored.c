@@ -1,10 +1,12 @@
 /* hashicorp/raft: data directories that nobody recorded, as Consul, Nomad and Vault lay them out. */
+#include <endian.h>
 #include <string.h>
 
 #include "protocol/adapters/hashicorp.h"
 #include "protocol/bolt.h"
 #include "protocol/stored.h"
 #include "util/checksum.h"
+#include "util/digits.h"
 
 #define META_JSON_MAX (1u << 20)
 #define SNAPSHOT_FILES "snapshots/*-*-*[0-9]/[ms][et]*.[jb]*n" /* meta.json, then state.bin */
@@ -15,11 +17,9 @@
 /* meta.json has the eight bytes of the checksum in base64. */
 static bool crc_matches(uint64_t crc, const char *text)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    char expected[] = "...........=";
-    for (int i = 0; i < 11; i++)
-        expected[i] = digits[crc << 6 * i >> 58];
-    return strcmp(expected, text) == 0;
+    const uint64_t bytes = htobe64(crc);
+    char expected[BASE64_ENCODE_RAW_LENGTH(sizeof bytes) + 1];
+    return strcmp(base64_write(&bytes, sizeof bytes, expected), text) == 0;
 }
 
 static enum stored_damage state_check(struct stored_file *f, const json_t *meta)

@@ -1,13 +1,14 @@
 #include "workload/service/request.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "formats/http.h"
 #include "util/alloc.h"
+#include "util/digits.h"
 #include "util/text.h"
 
-enum { HTTP_CONTINUE = 100, HTTP_OK = 200, HTTP_ACCEPTED = 202, HTTP_NO_CONTENT = 204, HTTP_REDIRECT = 300 };
+enum { HTTP_OK = 200, HTTP_ACCEPTED = 202, HTTP_NO_CONTENT = 204, HTTP_REDIRECT = 300 };
 
 char *answer_text(const void *bytes, size_t size)
 {
@@ -30,69 +31,42 @@ static const char *counted_skip(const char *at, size_t size)
     return at && strnlen(at, size) == size ? line_after(at + size) : NULL;
 }
 
-static char *chunks_join(const char *at)
+/* NULL: the last chunk is missing. */
+static char *chunks_text(const char *chunks)
 {
     struct buffer body = {0};
-    while (at && line_after(at)) {
-        const size_t size = strtoul(at, NULL, 16);
-        const char *data = line_after(at);
-        if (!size) {
-            buffer_add(&body, "", 1);
-            return (char *)body.data;
-        }
-        at = counted_skip(data, size);
-        if (at)
-            buffer_add(&body, data, size);
-    }
+    const bool is_whole = http_chunks_join(chunks, strlen(chunks), &body).trailers != 0;
+    char *text = is_whole ? answer_text(body.data, body.length) : NULL;
     free(body.data);
-    return NULL;
-}
-
-static const char *header_find(const char *head, const char *body, const char *name)
-{
-    const char *at = strcasestr(head, name);
-    return at && at < body ? at + strlen(name) : NULL;
-}
-
-/* NULL: the head has no end yet. */
-static const char *body_find(const char *text)
-{
-    while (text && *text != '\r' && *text != '\n')
-        text = line_after(text);
-    return text ? line_after(text) : NULL;
-}
-
-static int status_read(const char *text)
-{
-    return (int)strtol(text + strcspn(text, " "), NULL, 10);
+    return text;
 }
 
 void answer_drop_interim(struct buffer *bytes)
 {
-    char *text = answer_text(bytes->data, bytes->length);
-    const char *at = text;
-    while (text_starts(at, "HTTP/") && body_find(at) && status_read(at) >= HTTP_CONTINUE && status_read(at) < HTTP_OK)
-        at = body_find(at);
-    bytes->length -= (size_t)(at - text);
-    if (at > text)
-        memmove(bytes->data, bytes->data + (at - text), bytes->length);
-    free(text);
+    while (http_status(bytes->data, bytes->length) / 100 == 1) {
+        const size_t head = http_loose_head_length(bytes->data, bytes->length);
+        if (!head)
+            return;
+        bytes->length -= head;
+        memmove(bytes->data, bytes->data + head, bytes->length);
+    }
 }
 
 /* This function and the next set the text only if the answer is complete. */
 static void http_parse(struct answer *a, const char *text, bool has_ended)
 {
-    const char *body = body_find(text);
-    if (!body)
+    const size_t head = http_loose_head_length(text, strlen(text));
+    if (!head)
         return;
 
-    a->status = status_read(text);
+    const char *body = text + head;
+    a->status = http_status(text, head);
     a->kind = a->status >= HTTP_OK && a->status < HTTP_REDIRECT ? ANSWER_GIVEN : ANSWER_REFUSED;
-    const char *length = a->status == HTTP_NO_CONTENT ? "0" : header_find(text, body, "\nContent-Length:");
-    const size_t size = length ? strtoul(length, NULL, 10) : strlen(body);
-    if (!length && header_find(text, body, "\nTransfer-Encoding:"))
-        a->text = chunks_join(body);
-    else if (length ? strlen(body) >= size : has_ended)
+    const bool has_size = a->status == HTTP_NO_CONTENT || http_has_header(text, head, "Content-Length");
+    const size_t size = a->status == HTTP_NO_CONTENT ? 0 : http_content_length(text, head, strlen(body));
+    if (!has_size && http_has_header(text, head, "Transfer-Encoding"))
+        a->text = chunks_text(body);
+    else if (has_size ? strlen(body) >= size : has_ended)
         a->text = xstrndup(body, size);
 }
 
@@ -134,12 +108,9 @@ bool answer_parse(struct answer *a, enum request_kind kind, const struct buffer 
 /* JSON has no type for bytes, so many services return a value in base64. */
 bool answer_shows(const struct answer *a, const char *value)
 {
-    static const char digit[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    char encoded[TEXT_MAX] = "";
-    for (size_t i = 0; i < MIN(strlen(value) / 3 * 4, sizeof encoded - 1); i++) {
-        const uint8_t *group = (const uint8_t *)value + i / 4 * 3;
-        encoded[i] = digit[(group[0] << 16 | group[1] << 8 | group[2]) >> (18 - i % 4 * 6) & 63];
-    }
+    char encoded[TEXT_MAX];
+    const size_t groups = MIN(strlen(value) / 3, (sizeof encoded - 1) / 4); /* of three bytes, which need no padding */
+    base64_write(value, 3 * groups, encoded);
     return a->kind == ANSWER_GIVEN && (strstr(a->text, value) || strstr(a->text, encoded));
 }
 
