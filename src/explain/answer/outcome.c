@@ -167,7 +167,7 @@ static void count_add(struct list *l, uint64_t count, const char *noun)
 {
     char number[TEXT_MAX];
     if (count)
-        list_add(l, xasprintf("%s %s%s", text_count(count, number, sizeof number), noun, count == 1 ? "" : "s"));
+        list_add(l, xasprintf("%s %s%s", text_count(count, number, sizeof number), noun, text_plural(count)));
 }
 
 static void compared_print(const struct page *p)
@@ -221,7 +221,7 @@ static void unchecked_print(const struct page *p)
     parts_add(&l, v->model->nodes ? PARTS_ALL & ~parts : 0);
     if (parts & SIGHT_LOG && checked_logs(v, LOG_UNKNOWN)) {
         char *nodes = nodes_text(v, true);
-        list_add(&l, xasprintf("the log%s of %s", checked_logs(v, LOG_UNKNOWN) == 1 ? "" : "s", nodes));
+        list_add(&l, xasprintf("the log%s of %s", text_plural(checked_logs(v, LOG_UNKNOWN)), nodes));
         free(nodes);
     }
     for (enum gap_kind kind = 0; kind < GAP_KINDS; kind++) {

@@ -128,11 +128,9 @@ static void place_weigh(struct run_end *end, const struct replay_frame *at)
     end->trait[RUN_END_FUNCTION] = *function ? map_text_key(function) : 0;
 
     /* The line of a script can move while the build stays the same. */
-    static const char *const built[] = {".go", ".rs", ".c", ".cc", ".cpp", ".java", ".py"};
-    for (size_t i = 0; i < sizeof built / sizeof *built; i++) {
-        if (text_ends(at->file, built[i]))
-            end->trait[RUN_END_LINE] = map_text_key(end->place);
-    }
+    static const char *const built[] = {".go", ".rs", ".c", ".cc", ".cpp", ".java", ".py", NULL};
+    if (text_ends_any(at->file, built))
+        end->trait[RUN_END_LINE] = map_text_key(end->place);
 }
 
 /* Tests may fail in any order, and more than once. */
@@ -191,7 +189,7 @@ static void item_describe(struct run_end *end, const struct failure *f, const st
         others += *f->item[i].test && !text_is(f->item[i].test, item->test);
     char more[64] = "";
     if (others)
-        snprintf(more, sizeof more, " (and %lu more failed test%s)", (unsigned long)others, others == 1 ? "" : "s");
+        snprintf(more, sizeof more, " (and %lu more failed test%s)", (unsigned long)others, text_plural(others));
 
     const char *message = item->message + (text_starts(item->message, "panic: ") ? strlen("panic: ") : 0);
     char *text = xasprintf("%s%s%s%s", java_short_name(item->test, item->file), *item->test && *message ? ": " : "",

@@ -340,7 +340,7 @@ static void skips_say(struct doc *d, const struct states_report *r, bool of_tree
         if (count++ < SKIPS_SHOWN)
             doc_line(d, "skipped %s%s (%s %s%s)", of_trees ? "the links of " : "", r->skip[i].type,
                      text_count(r->skip[i].count, values, sizeof values), of_trees ? "node" : "value",
-                     r->skip[i].count == 1 ? "" : "s");
+                     text_plural(r->skip[i].count));
     }
     if (count > SKIPS_SHOWN)
         doc_line(d, "and %zu more (drd explain --json)", count - SKIPS_SHOWN);

@@ -6,6 +6,7 @@
 #include "hang/hang.h"
 #include "screen/parts.h"
 #include "sections/waits.h"
+#include "util/text.h"
 
 static void leak_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
 {
@@ -33,7 +34,7 @@ void leaked_section(struct doc *d, struct explanation *x, const struct hang *h)
 
     doc_section(d, SECTION_WAITING);
     doc_line(d, "%" PRIu64 "%s goroutine%s of %s had not ended:", total, h->deadlock.kind ? " more" : "",
-             total == 1 ? "" : "s", h->process->node);
+             text_plural(total), h->process->node);
     waiter_list_rows(d, x, h, &h->leaked, WAITERS_SHOWN);
 }
 

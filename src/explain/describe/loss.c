@@ -293,7 +293,7 @@ void copies_section(struct doc *d, const struct loss *l)
     char value[4 * COPIES_VALUE_MOST];
     doc_section(d, SECTION_COPIES);
     doc_line(d, "%s was in %zu file%s%s", text_quote(l->value, strlen(l->value), value, sizeof value), l->copies.count,
-             l->copies.count == 1 ? "" : "s", l->copies.count > COPIES_SHOWN ? "; --json lists all of them" : "");
+             text_plural(l->copies.count), l->copies.count > COPIES_SHOWN ? "; --json lists all of them" : "");
     for (size_t i = 0; i < l->copies.count; i++) {
         const struct copy *c = &l->copies.copy[i];
         const bool is_evidence = c == l->last || c == l->dropped || c == l->kept || c == l->harmed;

@@ -201,7 +201,7 @@ static void brief_section(struct doc *d, const struct verdict *v)
     doc_line(d, "%s for %.1f s from %.1f s on", p->kind == STALL_NO_LEADER ? "No leader" : "No commit",
              (double)(p->to - p->from) / 1e9, (double)(p->from - all->begin) / 1e9);
     if (others)
-        doc_append(d, ", and %zu shorter stall%s", others, others == 1 ? "" : "s");
+        doc_append(d, ", and %zu shorter stall%s", others, text_plural(others));
     doc_append(d, ".");
     for (const struct stall *s = all->item; s < all->item + all->count; s++) {
         char text[REASON_TEXT];

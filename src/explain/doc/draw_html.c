@@ -25,9 +25,7 @@ static void source_line_write(const struct excerpt_line *line, bool is_marked, F
     fputs("</code>", out);
     if (line->values) {
         char values[EXCERPT_VALUES_TEXT];
-        fputs("<code class=\"values\">", out);
-        html_put(out, excerpt_values_text(line, values));
-        fputs("</code>", out);
+        html_put_between(out, "<code class=\"values\">", excerpt_values_text(line, values), "</code>");
     }
     fputs("</span>", out);
 }

@@ -74,7 +74,7 @@ void escape_markdown(const char *text, FILE *out)
             fputs("&amp;", out);
         else if (c == '@') /* an empty comment keeps an address from becoming a link */
             fputs(before && isalnum((unsigned char)text[-1]) ? "&#64;<!-- -->" : "&#64;", out);
-        else if (c == ':' && !strncmp(text, "://", 3))
+        else if (c == ':' && text_starts(text, "://"))
             fputs("\\:", out);
         else if (c == '.' && is_behind_www(text, before))
             fputs("\\.", out);

@@ -19,5 +19,7 @@ void html_clean(const char *text, char *out, size_t size);
 void html_put(FILE *out, const char *text); /* cleaned and escaped, for text and quoted attributes */
 void html_printf(FILE *out, const char *format, ...)
     __attribute__((format(printf, 2, 3))); /* the same of what is printed */
+/* `open` and `close` are markup, and are written as they are. */
+void html_put_between(FILE *out, const char *open, const char *text, const char *close);
 
 #endif

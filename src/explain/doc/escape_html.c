@@ -78,6 +78,13 @@ void html_put(FILE *out, const char *text)
     }
 }
 
+void html_put_between(FILE *out, const char *open, const char *text, const char *close)
+{
+    fputs(open, out);
+    html_put(out, text);
+    fputs(close, out);
+}
+
 void html_printf(FILE *out, const char *format, ...)
 {
     va_list args;

@@ -63,8 +63,7 @@ static size_t hanging_indent(const char *heading, const char *line, const char *
 
 static bool ends_with(const char *line, const char *end, const char *suffix)
 {
-    const size_t length = strlen(suffix);
-    return (size_t)(end - line) >= length && !memcmp(end - length, suffix, length);
+    return text_bytes_end(line, (size_t)(end - line), suffix);
 }
 
 /* Whether the blank joins a number to its unit or its noun, as in "1.5 s" and "term 4", or is in a hint. */

@@ -1,6 +1,4 @@
 /* A broken rule on the first screen, and the line at which the node decided to break it. */
-#include <string.h>
-
 #include "cause/cause.h"
 #include "cause/decision.h"
 #include "cause/inside.h"
@@ -13,7 +11,7 @@
 
 #define CALLERS_NAMED 2
 
-const char *short_text(const struct verdict *v, const struct sentence *says, char out[SENTENCE_MAX])
+static const char *short_text(const struct verdict *v, const struct sentence *says, char out[SENTENCE_MAX])
 {
     const struct sentence renamed = verdict_short_sentence(v, says);
     return sentence_text(&renamed, out, SENTENCE_MAX);
@@ -41,10 +39,8 @@ static void detail_describe(struct diagnostic *d, const struct verdict *v, const
 {
     const struct decision_detail *detail = &v->detail;
     char callees[DIAGNOSTIC_TEXT] = "";
-    for (size_t i = 0; i < detail->callees; i++) {
-        const size_t used = strlen(callees);
-        snprintf(callees + used, sizeof callees - used, "%s%s", i ? " -> " : "", detail->callee[i].function);
-    }
+    for (size_t i = 0; i < detail->callees; i++)
+        text_appendf(callees, sizeof callees, "%s%s", i ? " -> " : "", detail->callee[i].function);
     if (detail->callees) {
         const struct replay_frame *last = &detail->callee[detail->callees - 1];
         diagnostic_place(d, v->frame, v->excerpt, "calls %s (%s:%u)", callees, text_base_name(last->file), last->line);
@@ -68,9 +64,7 @@ void decision_describe(struct diagnostic *d, const struct verdict *v)
         const bool leaves_project = !v->has_reported_stack && replay_frame_is_library(&v->frame[i]);
         if (!verdict_site_words(v) && (is_wrapper || leaves_project))
             break;
-        const size_t used = strlen(callers);
-        snprintf(callers + used, sizeof callers - used, "%s%s", used ? " <- " : "",
-                 verdict_function_name(&v->frame[i]).text);
+        text_appendf(callers, sizeof callers, "%s%s", *callers ? " <- " : "", verdict_function_name(&v->frame[i]).text);
     }
     const struct replay_frame *place = &v->frame[first];
     const struct excerpt *caller = v->excerpt ? v->excerpt->called_by : NULL;
@@ -171,5 +165,5 @@ void diagnostic_finish_raft(struct diagnostic *d, const struct verdict *v)
         d->stop_label = stop_label(v);
     if (v->inside)
         diagnostic_note(d, NOTE_DETAIL, "DRD injected %zu fault%s, so the test's own checks do not count",
-                        v->inside->faults, v->inside->faults == 1 ? "" : "s");
+                        v->inside->faults, text_plural(v->inside->faults));
 }

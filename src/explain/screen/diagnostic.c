@@ -72,9 +72,8 @@ struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct rep
     va_start(arguments, format);
     vsnprintf(label, sizeof label, format, arguments);
     va_end(arguments);
-    const size_t used = strlen(p->label);
     p->only_names_callers &= !*label;
-    snprintf(p->label + used, sizeof p->label - used, "%s%s", used && *label ? "; " : "", label);
+    text_appendf(p->label, sizeof p->label, "%s%s", *p->label && *label ? "; " : "", label);
     return p;
 }
 

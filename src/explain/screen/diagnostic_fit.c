@@ -4,6 +4,7 @@
 
 #include "screen/diagnostic.h"
 #include "source/syntax.h"
+#include "util/text.h"
 
 /* Removes the last note of a kind, unless only `kept` of them are left. */
 static bool note_drop(struct diagnostic *d, enum diagnostic_note_kind kind, size_t kept)
@@ -79,7 +80,7 @@ static bool starts_before_condition(const struct diagnostic_place *p)
     if (p->lines < 2 || p->line[1].number >= p->frame.line || syntax_is_condition(p->line->text))
         return false;
     const char *second = p->line[1].text + strspn(p->line[1].text, " ");
-    return !strncmp(second, "if ", strlen("if "));
+    return text_starts(second, "if ");
 }
 
 /* The callers of the first place, and then the line before its condition, give way to the logs if those then fit. */

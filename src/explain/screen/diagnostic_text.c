@@ -160,7 +160,7 @@ static bool is_of_stall(const struct diagnostic *d, const struct diagnostic_fact
 static bool left_out_put(size_t count, const char *noun, bool follows_another, FILE *out)
 {
     if (count)
-        fprintf(out, "%s %zu %s%s", follows_another ? " and" : ", without", count, noun, count == 1 ? "" : "s");
+        fprintf(out, "%s %zu %s%s", follows_another ? " and" : ", without", count, noun, text_plural(count));
     return count > 0;
 }
 

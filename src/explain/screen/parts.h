@@ -17,7 +17,6 @@ void break_describe(struct diagnostic *d, const struct verdict *v, enum claim_ev
 void decision_describe(struct diagnostic *d, const struct verdict *v); /* only the place */
 /* The last notes of a screen about Raft's safety, and the label of its stop. */
 void diagnostic_finish_raft(struct diagnostic *d, const struct verdict *v);
-const char *short_text(const struct verdict *v, const struct sentence *says, char out[SENTENCE_MAX]);
 
 /* reasons.c: adds a note for each of the first lines. A line with evidence is the title instead. */
 void reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,

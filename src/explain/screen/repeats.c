@@ -11,6 +11,7 @@
 #include "stall/span.h"
 #include "store/redact.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "verdict/names.h"
 
@@ -59,7 +60,7 @@ static void bytes_add(struct repeats *out, const struct verdict *v, const struct
     struct repeat_row *row = repeat_row_add(out, verdict_short_name(v, process_of(v, r->first.process)->node), need,
                                             r->count, "sent %s%s %s%zu byte%s", receiver ? "" : to,
                                             receiver ? verdict_short_name(v, receiver->node) : r->address,
-                                            r->is_varied ? "" : "the same ", r->length, r->length == 1 ? "" : "s");
+                                            r->is_varied ? "" : "the same ", r->length, text_plural(r->length));
     assert(row);
     row->at = r->first;
 }
@@ -69,7 +70,7 @@ static int most_frequent_first(const void *a, const void *b)
     const struct flow_repeat *x = a, *y = b;
     if (x->count != y->count)
         return x->count < y->count ? 1 : -1;
-    return (x->first.time > y->first.time) - (x->first.time < y->first.time);
+    return NUMBER_ORDER(x->first.time, y->first.time);
 }
 
 static void repeats_of_bytes(struct repeats *out, const struct verdict *v, struct store *store)

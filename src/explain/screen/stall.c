@@ -2,7 +2,6 @@
  * either repeats itself or waits. */
 #include <assert.h>
 #include <inttypes.h>
-#include <string.h>
 
 #include "account/account.h"
 #include "promise/promise.h"
@@ -127,10 +126,8 @@ const char *stall_headline(const struct verdict *v, const struct stall *s, char 
 
     const struct stall_period *p = &s->period;
     const struct node_steps *leader = p->kind == STALL_MEMBER ? last_steps_of(v->last_steps, p->reign.leader) : NULL;
-    const size_t used = strlen(out);
     if (leader && leader->state.snapshot > p->held)
-        snprintf(out + used, REASON_TEXT - used, " The leader has a snapshot up to %" PRIu64 ".",
-                 leader->state.snapshot);
+        text_appendf(out, REASON_TEXT, " The leader has a snapshot up to %" PRIu64 ".", leader->state.snapshot);
     return out;
 }
 

@@ -50,8 +50,7 @@ static void row_add(struct screen *s, const struct raft_step *step, uint64_t cou
         memmove(r + 1, r, (size_t)(s->row + s->rows++ - r) * sizeof *r);
         *r = (struct row){step, count, need, ""};
     }
-    const size_t used = strlen(r->mark);
-    snprintf(r->mark + used, sizeof r->mark - used, "%s%s", used && *mark ? ", " : "", mark);
+    text_appendf(r->mark, sizeof r->mark, "%s%s", *r->mark && *mark ? ", " : "", mark);
     r->count = count > r->count ? count : r->count;
 }
 

@@ -218,7 +218,7 @@ void faults_section(struct doc *d, const struct verdict *v)
 
     doc_section(d, SECTION_FAULTS);
     doc_line(d, "DRD injected %zu fault%s inside the process, so the test's own checks do not count.", r->faults,
-             r->faults == 1 ? "" : "s");
+             text_plural(r->faults));
     for (size_t i = r->faults - MIN(r->faults, FAULTS_SHOWN); !r->are_in_chain && i < r->faults; i++) {
         const struct sentence says = inside_sentence(v, &r->fault[i]);
         char text[SENTENCE_MAX], event[RAFT_NODE_NAME + 32];

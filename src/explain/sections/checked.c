@@ -16,7 +16,7 @@
 static void count_append(struct doc *d, const char *before, uint64_t count, const char *noun)
 {
     char number[TEXT_MAX];
-    doc_append(d, "%s%s %s%s", before, text_count(count, number, sizeof number), noun, count == 1 ? "" : "s");
+    doc_append(d, "%s%s %s%s", before, text_count(count, number, sizeof number), noun, text_plural(count));
 }
 
 static void cluster_append(struct doc *d, const struct verdict *v, size_t cluster)

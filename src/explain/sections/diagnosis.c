@@ -358,13 +358,12 @@ static void factors_tell(struct explanation *x, const struct diagnosis *d)
     static const char *const change[FACTORS] = {"another schedule", "other random bytes", "another time of day"};
     struct diagnosis_count all = {0};
     char text[300] = "";
-    size_t used = 0;
     for (size_t i = 0; i < FACTORS; i++) {
         all.runs += d->factor[i].runs;
         all.passed += d->factor[i].passed;
         if (d->factor[i].runs)
-            used += (size_t)snprintf(text + used, sizeof text - used, "%s%u of %u with %s", used ? ", " : "",
-                                     d->factor[i].passed, d->factor[i].runs, change[i]);
+            text_appendf(text, sizeof text, "%s%u of %u with %s", *text ? ", " : "", d->factor[i].passed,
+                         d->factor[i].runs, change[i]);
     }
 
     if (all.passed)

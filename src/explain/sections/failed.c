@@ -226,7 +226,7 @@ void failed_section(struct doc *d, const struct account *a, const struct conclus
         ending_say(d, a, run, &a->ending[i]);
     if (a->other_exits)
         doc_line(d, "%zu more exit%s had another message: see drd explain --json", a->other_exits,
-                 a->other_exits == 1 ? "" : "s");
+                 text_plural(a->other_exits));
     other_tests_say(d, a);
     if (a->disk_error) {
         incident_words(a->disk_error, text, sizeof text);

@@ -50,7 +50,7 @@ static void other_trials_say(struct doc *d, const struct proof *p)
 /* "--drop n3@536", "--draw n1@7=1 --draw n2@9=1": it stands in the run's file, which may be anybody's. */
 static bool are_options(const char *text)
 {
-    for (const char *end; !strncmp(text, "--", 2); text = end + 1) {
+    for (const char *end; text_starts(text, "--"); text = end + 1) {
         size_t length = strspn(text, "-abcdefghijklmnopqrstuvwxyz");
         if (length == 2 || text[length] != ' ' || text[length + 1] == '-' || !text[length + 1])
             return false;

@@ -54,7 +54,7 @@ static void finding_print(const struct raft_model *m, const struct raft_finding 
 static void nodes_print(const struct raft_model *m, const struct test_check *check, FILE *out)
 {
     char count[TEXT_MAX];
-    fprintf(out, "%zu node%s", check->nodes, check->nodes == 1 ? "" : "s");
+    fprintf(out, "%zu node%s", check->nodes, text_plural(check->nodes));
     if (check->clusters > 1)
         fprintf(out, " in %zu clusters", check->clusters);
     fputs(", ", out);
@@ -62,7 +62,7 @@ static void nodes_print(const struct raft_model *m, const struct test_check *che
         finding_print(m, check->finding, out);
     else if (check->compared)
         fprintf(out, "%s commit%s compared", text_count(check->compared, count, sizeof count),
-                check->compared == 1 ? "" : "s");
+                text_plural(check->compared));
     else
         fputs(check->reach == REACH_LOGS ? "logs compared, no common commit" : "no logs to compare", out);
     if (check->rule_break && !check->finding)

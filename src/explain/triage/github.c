@@ -4,28 +4,20 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "source/files.h"
 #include "triage/kind_title.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/text.h"
 
 #define PROCESSES_TRIED 64
 
-/* The part of `path` below `directory`, or NULL. */
-static const char *path_below(const char *path, const char *directory)
-{
-    const size_t length = strlen(directory);
-    return !strncmp(path, directory, length) && path[length] == '/' ? path + length + 1 : NULL;
-}
-
 static bool is_repository(const char *directory)
 {
-    struct stat status;
     char *git = xasprintf("%s/.git", directory);
-    const bool has_git = !stat(git, &status) && S_ISDIR(status.st_mode); /* A submodule has a file there. */
+    const bool has_git = file_is_directory(git); /* A submodule has a file there. */
     free(git);
     return has_git;
 }
@@ -39,7 +31,7 @@ static bool root_find(char root[PATH_MAX])
     if (!getcwd(root, PATH_MAX))
         return false;
     if (given && realpath(given, workspace)) {
-        while (path_below(root, workspace) && !is_repository(root))
+        while (text_is_below(root, workspace) && !is_repository(root))
             *strrchr(root, '/') = '\0';
     }
     return true;
@@ -94,7 +86,7 @@ static void put_place(const struct triage_run *run, FILE *out)
     char *file = xstrndup(place, (size_t)(line - place));
     struct store *s = store_open(run->path, STORE_READ, NULL);
     const bool is_found = s && recorded_find(s, &run->result, file, found);
-    const char *relative = realpath(is_found ? found : file, path) ? path_below(path, root) : NULL;
+    const char *relative = realpath(is_found ? found : file, path) ? text_below(path, root) : NULL;
     store_close(s);
     free(file);
     if (!relative)

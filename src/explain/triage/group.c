@@ -8,6 +8,7 @@
 #include "conclude/reproduce.h"
 #include "triage/history.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 /* --- groups --- */
@@ -53,7 +54,7 @@ int triage_by_importance(const void *a, const void *b)
     int order = triage_kinds[ky].failure - triage_kinds[kx].failure;
     order = order ? order : x->known - y->known;
     order = order ? order : (int)kx - (int)ky;
-    order = order ? order : (x->runs < y->runs) - (x->runs > y->runs);
+    order = order ? order : NUMBER_ORDER(y->runs, x->runs);
     return order ? order : strcmp(x->run[0]->result.fingerprint, y->run[0]->result.fingerprint);
 }
 
@@ -209,7 +210,7 @@ void triage_reproduce_briefly(const struct triage_run *r, char *out, size_t size
 
 void triage_share(const struct triage *t, const struct triage_group *g, char *out, size_t size)
 {
-    snprintf(out, size, "%zu of %zu run%s", g->runs, t->runs, t->runs == 1 ? "" : "s");
+    snprintf(out, size, "%zu of %zu run%s", g->runs, t->runs, text_plural(t->runs));
 }
 
 const char *triage_state(const struct triage *t, const struct triage_group *g)

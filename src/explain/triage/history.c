@@ -244,7 +244,7 @@ char *history_rate_text(const struct triage *t, const struct triage_group *g)
 
     char commit[COMMIT_SIZE];
     return xasprintf("%u of %u run%s%s%s; %s:%u accepts %u of %u", rate->seen.failed, rate->seen.runs,
-                     rate->seen.runs == 1 ? "" : "s", rate->since ? " since " : "",
+                     text_plural(rate->seen.runs), rate->since ? " since " : "",
                      rate->since ? commit_short(rate->since, commit) : "", t->baseline, rate->line,
                      rate->accepted.failed, rate->accepted.runs);
 }

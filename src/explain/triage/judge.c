@@ -81,9 +81,8 @@ static void broken(struct triage_result *out, const char *why)
 /* "PATH: what" without the path, which stands beside it. */
 static void broken_by(struct triage_result *out, const char *path, const struct drd_error *e)
 {
-    size_t length = strlen(path);
-    bool names = strncmp(e->message, path, length) == 0 && strncmp(e->message + length, ": ", 2) == 0;
-    broken(out, names ? e->message + length + 2 : e->message);
+    const char *rest = text_after(e->message, path);
+    broken(out, rest && text_starts(rest, ": ") ? rest + strlen(": ") : e->message);
 }
 
 /* Replaces what was found so far. A pending I/O error is the real cause of `e`. */
@@ -208,9 +207,8 @@ static void tell_also(struct judged *j)
         else
             more++;
     }
-    const size_t used = strlen(out->also);
-    if (more && used)
-        snprintf(out->also + used, sizeof out->also - used, "\nand %" PRIu64 " more", more);
+    if (more && *out->also)
+        text_appendf(out->also, sizeof out->also, "\nand %" PRIu64 " more", more);
 }
 
 static void tell_waiting_test(const struct hangs *all, struct triage_result *out)

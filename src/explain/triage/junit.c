@@ -6,12 +6,12 @@
 #include "triage/junit.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "doc/escape.h"
 #include "triage/kind_title.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define RUNS_SHOWN 20
 
@@ -55,10 +55,10 @@ void junit_failure(const struct triage_run *run, const char *text, FILE *out)
     junit_element("failure", triage_kinds[r->kind].id, *r->shown.story ? r->shown.story : r->title, text, out);
 
     char here[PATH_MAX];
-    const size_t length = getcwd(here, sizeof here) ? strlen(here) : 0;
-    if (!length || strncmp(run->path, here, length) != 0 || run->path[length] != '/')
+    const char *path = getcwd(here, sizeof here) ? text_below(run->path, here) : NULL;
+    if (!path)
         return;
-    char *attachment = xasprintf("[[ATTACHMENT|%s]]", run->path + length + 1);
+    char *attachment = xasprintf("[[ATTACHMENT|%s]]", path);
     junit_element("system-out", NULL, NULL, attachment, out);
     free(attachment);
 }
@@ -151,7 +151,7 @@ static void put_broken(const struct triage_run *run, bool error, FILE *out)
 static void put_healthy(size_t count, FILE *out)
 {
     char text[64];
-    snprintf(text, sizeof text, "%zu run%s", count, count == 1 ? "" : "s");
+    snprintf(text, sizeof text, "%zu run%s", count, text_plural(count));
     open_case(TRIAGE_HEALTHY, "nothing found in", text, out);
     fputs(JUNIT_CASE_END, out);
 }

@@ -133,7 +133,7 @@ bool known_is(const char *word, const char *fingerprint)
 {
     const char *class = strrchr(fingerprint, '-');
     bool is_cause = class && class[1] == 'T' && strcmp(class, "-T00") != 0;
-    if (is_cause && !strncmp(word, "3:", 2) && !strncmp(fingerprint, "4:", 2))
+    if (is_cause && text_starts(word, "3:") && text_starts(fingerprint, "4:"))
         return !strcasecmp(word + 2, fingerprint + 2);
     return !strcasecmp(word, fingerprint);
 }

@@ -10,6 +10,7 @@
 #include "screen/diagnostic.h"
 #include "triage/kind_title.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define ROWS_MAX 100          /* of the table */
 #define BROKEN_MAX 50
@@ -26,8 +27,8 @@ static void cell(const char *text, FILE *out)
 static void put_sum(const struct triage *t, FILE *out)
 {
     size_t fresh = triage_new(t);
-    fprintf(out, "## drd triage: %zu new failure%s in %zu run%s\n\n", fresh, fresh == 1 ? "" : "s", t->runs,
-            t->runs == 1 ? "" : "s");
+    fprintf(out, "## drd triage: %zu new failure%s in %zu run%s\n\n", fresh, text_plural(fresh), t->runs,
+            text_plural(t->runs));
     size_t autopsies = 0;
     for (size_t i = 0; i < t->runs; i++)
         autopsies += t->run[i].result.is_autopsy;
@@ -200,5 +201,5 @@ void triage_markdown(const struct triage *t, FILE *out)
     append_part(t, NULL, put_unused, &left, out);
     if (shown < t->groups)
         fprintf(out, "%zu more group%s did not fit; drd triage --json lists all.\n", t->groups - shown,
-                t->groups - shown == 1 ? "" : "s");
+                text_plural(t->groups - shown));
 }

@@ -5,11 +5,12 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 
 #include "store/refs.h"
 #include "util/alloc.h"
+#include "util/file.h"
+#include "util/text.h"
 
 #define DEPTH 8 /* directories in directories */
 
@@ -27,8 +28,7 @@ static bool add(struct triage *t, const char *path, struct drd_error *e)
 
 static bool ends_with(const char *name, const char *end)
 {
-    size_t n = strlen(name), m = strlen(end);
-    return n > m && !strcasecmp(name + n - m, end);
+    return strlen(name) > strlen(end) && text_ends_caseless(name, end);
 }
 
 static bool walk(struct triage *t, const char *directory, int depth, struct drd_error *e);
@@ -68,9 +68,8 @@ static bool walk(struct triage *t, const char *directory, int depth, struct drd_
 static bool collect(struct triage *t, const char *word, struct drd_error *e)
 {
     char path[PATH_MAX];
-    struct stat st;
     size_t before = t->runs;
-    if (!stat(word, &st) && S_ISDIR(st.st_mode)) {
+    if (file_is_directory(word)) {
         if (!walk(t, word, 0, e))
             return false;
         return t->runs > before || error_set(e, DRD_EXIT_CANNOT, "no run in %s: it has no .drd files", word);

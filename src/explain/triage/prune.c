@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define DAY ((int64_t)24 * 60 * 60)
 #define DRAFT_SECONDS ((int64_t)60 * 60) /* nobody still writes it */
@@ -37,7 +38,7 @@ static bool is_entry(const char *text)
 
 static bool is_draft(const char *text)
 {
-    return strncmp(text, "draft-", 6) == 0 && strlen(text) == 12;
+    return text_starts(text, "draft-") && strlen(text) == 12;
 }
 
 static void remember(struct names *names, const char *text, int64_t days)

@@ -12,6 +12,7 @@
 #include "triage/kind_title.h"
 #include "triage/known.h"
 #include "util/secret.h"
+#include "util/text.h"
 #include "verdict/verdict.h"
 
 #define RUNS_SHOWN 3
@@ -233,8 +234,8 @@ static void print_sum(const struct triage *t, const struct verdict_style *style,
         failures += triage_is_failure(t, &t->group[i]);
         worse += t->group[i].rate.is_worse;
     }
-    fprintf(out, "%s%zu run%s, %zu failure%s, %zu new%s", triage_exit(t) ? style->bad : style->good, t->runs, t->runs == 1 ? "" : "s",
-            failures, failures == 1 ? "" : "s", fresh - worse, style->plain);
+    fprintf(out, "%s%zu run%s, %zu failure%s, %zu new%s", triage_exit(t) ? style->bad : style->good, t->runs,
+            text_plural(t->runs), failures, text_plural(failures), fresh - worse, style->plain);
     if (worse)
         fprintf(out, ", %s%zu worse%s", style->bad, worse, style->plain);
     if (run_outcome_count(t->count, RUN_UNCHECKED))
