@@ -54,8 +54,8 @@ char *accepting_rate_text(const struct catch *c, const struct catch_failure *f)
     assert(line);
     if (!seen.runs)
         return xasprintf("had no native runs to compare with the rate of %s:%u", k->file, line->number);
-    return xasprintf("in %u of %u native run%s; %s:%u accepts %u of %u", seen.failed, seen.runs,
-                     seen.runs == 1 ? "" : "s", k->file, line->number, line->accepted.failed, line->accepted.runs);
+    return xasprintf("in %u of %u native run%s; %s:%u accepts %u of %u", seen.failed, seen.runs, text_plural(seen.runs),
+                     k->file, line->number, line->accepted.failed, line->accepted.runs);
 }
 
 void accepting_rates_print(const struct catch *c, FILE *out)

@@ -191,9 +191,7 @@ bool catch_run(struct catch *c, struct drd_error *e)
         return false;
 
     /* Tests often share a directory. A simulated run must not see what a native one is writing there, or has left. */
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    c->began = (uint64_t)now.tv_sec * SECOND + (uint64_t)now.tv_nsec;
+    c->began = clock_ns(CLOCK_REALTIME);
     explore_newest_file_set(c->began);
 
     const unsigned workers = c->options.jobs + 1; /* for a job that takes no slot */

@@ -408,8 +408,8 @@ static void tests_print(const struct catch *c, FILE *out)
 void catch_markdown(const struct catch *c, FILE *out)
 {
     const size_t fresh = catch_new(c);
-    fprintf(out, "## drd catch: %zu new failure%s in %zu test%s\n\n", fresh, fresh == 1 ? "" : "s", c->tests,
-            c->tests == 1 ? "" : "s");
+    fprintf(out, "## drd catch: %zu new failure%s in %zu test%s\n\n", fresh, text_plural(fresh), c->tests,
+            text_plural(c->tests));
     markdown_block(c, table_print, "", out);
 
     const struct catch_failure **finding = catch_findings(c);

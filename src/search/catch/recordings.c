@@ -22,18 +22,12 @@
 #define DELAYED_EVERY 4    /* of the recordings for a native failure */
 #define WAITING ".waiting" /* the suffix of a failed recording that has not been checked yet */
 
-static void warning_ignore(const char *text)
-{
-    (void)text;
-}
-
 /* `o` has the path, the holds and the time limit. */
 static bool recording_make(const struct runner_test *test, struct recorder_options o, struct recorder_result *result,
                            struct drd_error *e)
 {
     o.carries = true;
     o.command = test->command.word;
-    o.warn = warning_ignore;
     if (!native_enter(test->directory, test->environment.word))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot enter %s", test->directory);
     return repetition_record(&o, NULL, result, e);

@@ -6,11 +6,6 @@
 #include "util/json.h"
 #include "util/text.h"
 
-static const char *plural(uint64_t count)
-{
-    return count == 1 ? "" : "s";
-}
-
 void symptom_print(const struct symptom *s, FILE *out)
 {
     text_plain(s->place, out);
@@ -52,7 +47,7 @@ static void matched_print(const struct catch *c, size_t test, FILE *out)
 static void unmatched_print(const struct catch_test *t, FILE *out)
 {
     fprintf(out, "%-10s DRD made %" PRIu64 " run%s, and %" PRIu64 " native run%s.\n", "", catch_runs(t),
-            plural(catch_runs(t)), t->native.runs, plural(t->native.runs));
+            text_plural(catch_runs(t)), t->native.runs, text_plural(t->native.runs));
 }
 
 static void subtests_print(const struct words *subtests, FILE *out)
@@ -85,7 +80,7 @@ static void stress_print(const struct catch_test *t, FILE *out)
 
     fprintf(out, "%-10s Under stress without DRD%s, %" PRIu64 " of %" PRIu64 " run%s failed", "",
             s->is_shared ? " (one copy beside a load)" : "", target_symptom(t) ? same : failed, s->runs,
-            plural(s->runs));
+            text_plural(s->runs));
     if (target_symptom(t))
         fputs(" as in CI", out);
     if (unsure)

@@ -16,11 +16,6 @@
 #include "util/text.h"
 #include "verdict/verdict.h"
 
-static const char *plural(uint64_t count)
-{
-    return count == 1 ? "" : "s";
-}
-
 static void seconds_print(double seconds, FILE *out)
 {
     const uint64_t whole = (uint64_t)(seconds + 0.5);
@@ -58,14 +53,14 @@ void catch_text_start(const struct catch *c, FILE *out)
     if (catch_is_of_service(c))
         fputs("1 service under faults", out);
     else
-        fprintf(out, "%s test%s", text_count(c->tests, count, sizeof count), plural(c->tests));
+        fprintf(out, "%s test%s", text_count(c->tests, count, sizeof count), text_plural(c->tests));
     if (o->shards)
         fprintf(out, " in shard %u of %u", o->shard_index + 1, o->shards);
     fputs(", up to ", out);
     if (o->seconds)
         seconds_print((double)o->seconds, out);
     else
-        fprintf(out, "%s run%s%s", text_count(o->runs, count, sizeof count), plural(o->runs),
+        fprintf(out, "%s run%s%s", text_count(o->runs, count, sizeof count), text_plural(o->runs),
                 c->tests > 1 ? " each" : "");
     fputc('\n', out);
     if (o->logged) { /* A user can then stop at once if DRD has chosen the wrong line. */
@@ -119,7 +114,7 @@ static void natives_print(const struct catch *c, const struct catch_failure *f, 
         return;
     }
     const uint64_t runs = catch_runs(t) + t->overloaded.runs;
-    fprintf(out, "%-10s DRD did not get this failure in its %" PRIu64 " run%s.\n", "", runs, plural(runs));
+    fprintf(out, "%-10s DRD did not get this failure in its %" PRIu64 " run%s.\n", "", runs, text_plural(runs));
 }
 
 /* Prints text that was written to memory, in rows of `width`. */
@@ -201,7 +196,7 @@ void catch_text_failure(const struct catch *c, const struct catch_failure *f, bo
 static void natives_passed_print(const struct catch_test *t, FILE *out)
 {
     if (t->native.passes)
-        fprintf(out, "; %" PRIu64 " native run%s passed", t->native.passes, plural(t->native.passes));
+        fprintf(out, "; %" PRIu64 " native run%s passed", t->native.passes, text_plural(t->native.passes));
     else if (t->natives.overruns && !catch_passes(t))
         fprintf(out, "; a native run had not ended after %.0f s", t->natives.overrun.end.seconds);
 }
@@ -220,7 +215,7 @@ static void suspect_print(const struct catch *c, size_t test, FILE *out)
         fprintf(out, " failed in all %" PRIu64 " simulated runs", t->simulated.runs);
     fprintf(out, ", but passed %" PRIu64 " of %" PRIu64 " native runs", t->native.passes, t->native.runs);
     if (t->recorded.passes)
-        fprintf(out, " and %" PRIu64 " recording%s", t->recorded.passes, plural(t->recorded.passes));
+        fprintf(out, " and %" PRIu64 " recording%s", t->recorded.passes, text_plural(t->recorded.passes));
     if (t->native.runs + t->recorded.passes < CATCH_NATIVE_RUNS)
         fputs(". That is too few to blame DRD", out);
     if (f->stage == CATCH_DONE)
@@ -237,9 +232,9 @@ static void unrepeated_print(const struct catch_test *t, FILE *out)
 {
     const uint64_t count = catch_runs(t) - catch_passes(t);
     if (unrepeated_trials(t))
-        fprintf(out, "; %" PRIu64 " trial%s failed, but DRD could not repeat that", count, plural(count));
+        fprintf(out, "; %" PRIu64 " trial%s failed, but DRD could not repeat that", count, text_plural(count));
     else if (count)
-        fprintf(out, "; %" PRIu64 " run%s failed without a new finding", count, plural(count));
+        fprintf(out, "; %" PRIu64 " run%s failed without a new finding", count, text_plural(count));
 }
 
 static void unchecked_print(const struct catch_test *t, FILE *out)
@@ -247,7 +242,7 @@ static void unchecked_print(const struct catch_test *t, FILE *out)
     const uint64_t count = catch_unchecked(t);
     if (!count || !t->note || !*t->note)
         return;
-    fprintf(out, "; %" PRIu64 " run%s could not be checked: ", count, plural(count));
+    fprintf(out, "; %" PRIu64 " run%s could not be checked: ", count, text_plural(count));
     text_plain(t->note, out);
 }
 
@@ -261,7 +256,7 @@ static void row_print(const struct catch *c, size_t test, enum catch_outcome out
     } else if (outcome == CATCH_PASSED) {
         const uint64_t runs = catch_passes(t);
         fprintf(out, " %s %s run%s", c->stopped_by ? "after" : "in", text_count(runs, number, sizeof number),
-                plural(runs));
+                text_plural(runs));
         if (t->native.passes)
             fprintf(out, ", and %" PRIu64 " without DRD", t->native.passes);
         unrepeated_print(t, out);
@@ -320,16 +315,17 @@ static void passed_print(const struct catch *c, bool has_others, FILE *out)
 
     char number[TEXT_MAX];
     fprintf(out, "%s %stest%s %s in ", text_count(count, number, sizeof number), has_others ? "other " : "",
-            plural(count), catch_has_faults(c) ? "showed no new bug under faults" : "did not fail");
+            text_plural(count), catch_has_faults(c) ? "showed no new bug under faults" : "did not fail");
     if (fewest < most)
         fprintf(out, "%s to ", text_count(fewest, number, sizeof number));
-    fprintf(out, "%s run%s%s.", text_count(most, number, sizeof number), plural(most), count > 1 ? " each" : "");
+    fprintf(out, "%s run%s%s.", text_count(most, number, sizeof number), text_plural(most), count > 1 ? " each" : "");
     if (only_recorded == count)
         fputs(" All runs were recorded, not simulated.", out);
     else if (only_recorded)
         fprintf(out, " %zu of them %s recorded, not simulated.", only_recorded, only_recorded == 1 ? "was" : "were");
     if (doubtful)
-        fprintf(out, " Other trials of %zu test%s failed, but DRD could not repeat that.", doubtful, plural(doubtful));
+        fprintf(out, " Other trials of %zu test%s failed, but DRD could not repeat that.", doubtful,
+                text_plural(doubtful));
     fputc('\n', out);
     if (!undelayed)
         return;
@@ -348,7 +344,7 @@ static void clusterless_print(const struct catch *c, FILE *out)
         count += c->test[i].lacks_cluster && catch_outcome(c, i) == CATCH_PASSED;
     if (count)
         fprintf(out, "%s test%s got no faults: DRD found no cluster that it can strike (docs/faults.md).\n",
-                text_count(count, number, sizeof number), plural(count));
+                text_count(count, number, sizeof number), text_plural(count));
 }
 
 static void repeats_print(const struct catch *c, FILE *out)
@@ -428,7 +424,7 @@ static void raft_print(const struct catch *c, FILE *out)
     if (with_nodes < ran)
         fprintf(out, " in %zu of %zu tests", with_nodes, ran);
     else if (!catch_is_of_service(c))
-        fprintf(out, " in %zu test%s", ran, plural(ran));
+        fprintf(out, " in %zu test%s", ran, text_plural(ran));
     fputs(".\n", out);
     if (with_nodes < ran)
         fputs("It found no node in the others; --json names them.\n", out);
@@ -436,7 +432,7 @@ static void raft_print(const struct catch *c, FILE *out)
     for (const struct catch_test *t = c->test; t < c->test + c->tests && given_up; t++) {
         if (!*t->raft_seen.problem || !t->runner->is_jvm || t->raft_seen.reach.nodes)
             continue;
-        fprintf(out, "DRD did not check Raft to the end in %zu test%s: ", given_up, plural(given_up));
+        fprintf(out, "DRD did not check Raft to the end in %zu test%s: ", given_up, text_plural(given_up));
         text_plain(t->raft_seen.problem, out);
         fputs(".\n", out);
         break;
@@ -448,7 +444,7 @@ static void count_print(size_t count, const char *one, const char *several, FILE
 {
     char number[TEXT_MAX];
     if (count)
-        fprintf(out, "%s test%s %s\n", text_count(count, number, sizeof number), plural(count),
+        fprintf(out, "%s test%s %s\n", text_count(count, number, sizeof number), text_plural(count),
                 count == 1 ? one : several);
 }
 
@@ -464,7 +460,7 @@ static void service_print(const struct catch *c, FILE *out)
         return;
     deeds_print(&t->deeds, 0, out);
     if (unchecked && t->note) {
-        fprintf(out, "%" PRIu64 " more run%s could not be checked: ", unchecked, plural(unchecked));
+        fprintf(out, "%" PRIu64 " more run%s could not be checked: ", unchecked, text_plural(unchecked));
         text_plain(t->note, out);
         fputc('\n', out);
     }
@@ -479,7 +475,7 @@ static void unchecked_sum_print(const struct catch *c, FILE *out)
         runs += outcome == CATCH_SKIPPED || outcome == CATCH_NOT_CHECKED ? 0 : catch_unchecked(&c->test[i]);
     }
     if (runs && !catch_is_of_service(c))
-        fprintf(out, "%" PRIu64 " more run%s could not be checked.\n", runs, plural(runs));
+        fprintf(out, "%" PRIu64 " more run%s could not be checked.\n", runs, text_plural(runs));
 }
 
 /* Several tests usually share a loop. */

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define SINGLE_READS 10 /* sites that are tried one by one */
 #define STACKS_MOST 400
@@ -44,9 +45,7 @@ static uint64_t shift_of(const struct read *r)
 
 static int by_shift(const void *left, const void *right)
 {
-    const uint64_t a = shift_of(left);
-    const uint64_t b = shift_of(right);
-    return (a > b) - (a < b);
+    return NUMBER_ORDER(shift_of(left), shift_of(right));
 }
 
 static bool passes_with(struct session *s, uint64_t shift)
@@ -58,7 +57,7 @@ static bool passes_with(struct session *s, uint64_t shift)
  * Returns the read between the last position that fails and the first that passes. */
 static const struct read *edge_find(struct session *s, const struct reads *r, size_t fails, size_t passes)
 {
-    while ((fails > passes ? fails - passes : passes - fails) > 1 && !session_is_over(s)) {
+    while (number_distance(fails, passes) > 1 && !session_is_over(s)) {
         const size_t middle = (fails + passes) / 2;
         *(passes_with(s, shift_of(&r->read[middle - 1])) ? &passes : &fails) = middle;
     }
@@ -91,7 +90,7 @@ static int by_event(const void *left, const void *right)
 {
     const struct read *a = left;
     const struct read *b = right;
-    return (a->event > b->event) - (a->event < b->event);
+    return NUMBER_ORDER(a->event, b->event);
 }
 
 struct site {

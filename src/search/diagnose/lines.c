@@ -43,13 +43,13 @@ static int by_address(const void *left, const void *right)
 {
     const struct line *a = left;
     const struct line *b = right;
-    return (a->address > b->address) - (a->address < b->address);
+    return NUMBER_ORDER(a->address, b->address);
 }
 
 /* The shim sets no breakpoints in these. */
 static bool is_system_library(const char *path)
 {
-    return !strncmp(path, "/lib", 4) || !strncmp(path, "/usr/lib", 8) || strstr(path, "/drd_loader");
+    return text_starts(path, "/lib") || text_starts(path, "/usr/lib") || strstr(path, "/drd_loader");
 }
 
 void lines_init(struct lines *l, struct tracer *t, uint32_t process, bool has_paths)

@@ -16,6 +16,7 @@
 #include "runner/runner.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "util/units.h"
 
@@ -84,7 +85,7 @@ static int by_length(const void *left, const void *right)
 {
     const struct run_hold *a = left;
     const struct run_hold *b = right;
-    return (a->ns < b->ns) - (a->ns > b->ns);
+    return NUMBER_ORDER(b->ns, a->ns);
 }
 
 /* Rounds are periods of time, and time runs differently in the simulator. But a line's visits are counted alike. */

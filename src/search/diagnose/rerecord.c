@@ -21,11 +21,6 @@
 
 /* ---- recordings with a plan ---- */
 
-static void warning_ignore(const char *text)
-{
-    (void)text;
-}
-
 /* In a child process. Returns its exit status. */
 static int recording_make(const struct explore_setting *s, const struct plan *plan, const char *path)
 {
@@ -37,8 +32,7 @@ static int recording_make(const struct explore_setting *s, const struct plan *pl
                                  .command = s->command,
                                  .environment = s->environment ? environment_of(s->environment, &e) : NULL,
                                  .parent = s->environment,
-                                 .timeout = limit ? (uint64_t)limit->value / MILLISECOND : 0,
-                                 .warn = warning_ignore};
+                                 .timeout = limit ? (uint64_t)limit->value / MILLISECOND : 0};
     const int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (nothing < 0 || (s->directory && chdir(s->directory)))

@@ -8,6 +8,7 @@
 #include "diagnose/timers.h"
 #include "diagnose/visits.h"
 #include "simulate/question.h"
+#include "util/search.h"
 
 #define SITES_MOST 4
 #define LEAST_EXTRA (100 * MILLISECOND)
@@ -43,7 +44,7 @@ static bool is_same_site(const struct diagnosis_stack *a, const struct diagnosis
 static uint64_t distance_of(const struct session *s, const struct timer *t)
 {
     const uint64_t expected = s->result.fails_ns ? s->begins[0] + s->result.fails_ns : s->test.time;
-    const uint64_t distance = t->ends > expected ? t->ends - expected : expected - t->ends;
+    const uint64_t distance = number_distance(t->ends, expected);
     return t->ns < s->result.survives_ns / 2 ? distance + s->result.fails_ns : distance;
 }
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define HITS_MOST 4000 /* of one line */
 
@@ -36,7 +37,7 @@ static int by_key(const void *left, const void *right)
 {
     const struct visits_counter *a = left;
     const struct visits_counter *b = right;
-    return (a->key > b->key) - (a->key < b->key);
+    return NUMBER_ORDER(a->key, b->key);
 }
 
 static struct visits_counter *counter_find(const struct visits *v, uint32_t key)

@@ -7,6 +7,7 @@
 #include "explore/recurrence.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define CANDIDATES_MOST 8
@@ -74,7 +75,7 @@ static int by_pause(const void *left, const void *right)
 {
     const struct candidate *a = left;
     const struct candidate *b = right;
-    return (a->longest > b->longest) - (a->longest < b->longest);
+    return NUMBER_ORDER(a->longest, b->longest);
 }
 
 static void candidate_weigh(const struct candidate *c, const struct hunt *h, struct weak_check *out)

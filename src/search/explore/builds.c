@@ -6,19 +6,17 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 #include <xxhash.h>
 
 #include "replay/mapped.h"
 #include "store/store.h"
+#include "util/file.h"
+#include "util/text.h"
 
 static int open_regular(const char *path)
 {
-    struct stat file;
-    if (stat(path, &file) || !S_ISREG(file.st_mode))
-        return -1;
-    return open(path, O_RDONLY | O_CLOEXEC);
+    return file_is_regular(path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
 }
 
 bool builds_digest(const char *path, char digest[BUILDS_DIGEST])
@@ -38,18 +36,17 @@ bool builds_digest(const char *path, char digest[BUILDS_DIGEST])
     return is_read;
 }
 
-static const char *relative_path(const char *path)
+const char *builds_path_shorten(const char *path)
 {
     char here[PATH_MAX];
-    size_t length = getcwd(here, sizeof here) ? strlen(here) : 0;
-    bool is_below = length > 1 && !strncmp(path, here, length) && path[length] == '/';
-    return is_below ? path + length + 1 : path;
+    const char *below = getcwd(here, sizeof here) && here[1] ? text_below(path, here) : NULL;
+    return below ? below : path;
 }
 
 static void add_file(json_t *builds, const char *path)
 {
     char digest[BUILDS_DIGEST];
-    path = relative_path(path);
+    path = builds_path_shorten(path);
     if (!json_object_get(builds, path) && builds_digest(path, digest))
         json_object_set_new(builds, path, json_string(digest));
 }

@@ -23,4 +23,7 @@ void builds_add_same_files(json_t *builds, json_t *other);
 /* Returns a path that both lists have with different content, or NULL. */
 const char *builds_conflict(json_t *builds, const json_t *other);
 
+/* The path from the working directory if it is below that, and otherwise the whole path. */
+const char *builds_path_shorten(const char *path);
+
 #endif

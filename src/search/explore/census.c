@@ -34,7 +34,7 @@ struct count {
 /* A function literal shares its first line with the code around it, whose visits would be counted too. */
 static bool is_wanted(const struct go_program *go, const char *name, const char *file)
 {
-    const bool is_of_raft = strcasestr(name, "raft") || !strncmp(name, "main.", strlen("main."));
+    const bool is_of_raft = strcasestr(name, "raft") || text_starts(name, "main.");
     const enum code_owner owner = program_owner(go, file, name);
     const bool is_declared = !strstr(name, "-fm") && !strstr(name, ".init") && !strstr(name, ".func") &&
                              !strstr(name, ".deferwrap") && text_ends(file, ".go");

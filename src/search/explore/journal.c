@@ -22,11 +22,6 @@ static uint64_t number_in(const json_t *value)
     return json_is_string(value) ? strtoull(json_string_value(value), NULL, 10) : (uint64_t)json_integer_value(value);
 }
 
-uint64_t journal_number(const struct json_t *line, const char *key)
-{
-    return number_in(json_object_get(line, key));
-}
-
 static const char *text_at(const json_t *list, size_t index)
 {
     const char *text = json_string_value(json_array_get(list, index));
@@ -46,7 +41,7 @@ static void aim_read(struct search_case *c, const json_t *line)
 {
     const json_t *list = json_object_get(line, "openings");
     snprintf(c->tactic, sizeof c->tactic, "%s", jr_text(line, "tactic"));
-    c->election_timeout = journal_number(line, "election_timeout");
+    c->election_timeout = jr_wide_uint(line, "election_timeout");
     for (size_t i = 0; i < json_array_size(list) && i < OPENINGS_MOST; i++) {
         const json_t *item = json_array_get(list, i);
         struct opening *o = ARRAY_ADD(c->opening, c->openings);
@@ -62,13 +57,13 @@ static void workload_read(struct search_case *c, const json_t *line)
 {
     const json_t *actions = json_object_get(line, "actions"), *exposures = json_object_get(line, "exposures");
     text_copy(jr_text(line, "note"), c->note, sizeof c->note);
-    c->has_error = json_is_true(json_object_get(line, "error"));
-    c->is_unstruck = json_is_true(json_object_get(line, "unstruck"));
-    c->lacks_workload = json_is_true(json_object_get(line, "lacks_workload"));
-    c->is_promise = json_is_true(json_object_get(line, "promise"));
-    c->is_documented = json_is_true(json_object_get(line, "documented"));
-    c->ready = journal_number(line, "ready");
-    c->harm_rule = journal_number(line, "harm_rule");
+    c->has_error = jr_bool(line, "error");
+    c->is_unstruck = jr_bool(line, "unstruck");
+    c->lacks_workload = jr_bool(line, "lacks_workload");
+    c->is_promise = jr_bool(line, "promise");
+    c->is_documented = jr_bool(line, "documented");
+    c->ready = jr_wide_uint(line, "ready");
+    c->harm_rule = jr_wide_uint(line, "harm_rule");
     c->played = *jr_text(line, "played") ? xstrdup(jr_text(line, "played")) : NULL;
     for (size_t i = 0; i < json_array_size(actions) && i < ACTIONS_MOST; i++) {
         const json_t *item = json_array_get(actions, i);
@@ -106,13 +101,13 @@ static bool case_read(struct search_case *c, const json_t *line)
     if (k == TRIAGE_KINDS || !is_plain_word(jr_text(line, "fingerprint")) || !is_plain_word(jr_text(line, "run")))
         return false;
     *c = (struct search_case){.kind = (enum triage_kind)k,
-                              .number = journal_number(line, "case"),
-                              .seed = journal_number(line, "seed"),
-                              .events = journal_number(line, "events"),
-                              .world = journal_number(line, "world"),
-                              .elapsed = journal_number(line, "elapsed")};
+                              .number = jr_wide_uint(line, "case"),
+                              .seed = jr_wide_uint(line, "seed"),
+                              .events = jr_wide_uint(line, "events"),
+                              .world = jr_wide_uint(line, "world"),
+                              .elapsed = jr_wide_uint(line, "elapsed")};
     snprintf(c->fingerprint, sizeof c->fingerprint, "%s", jr_text(line, "fingerprint"));
-    if (!strncmp(c->fingerprint, "3:", 2) && strstr(c->fingerprint, "-T") && !strstr(c->fingerprint, "-T00"))
+    if (text_starts(c->fingerprint, "3:") && strstr(c->fingerprint, "-T") && !strstr(c->fingerprint, "-T00"))
         *c->fingerprint = '4'; /* of a cause both algorithms make one value: the search goes on with the same groups */
     snprintf(c->fingerprint_text, sizeof c->fingerprint_text, "%s", jr_text(line, "fingerprint_text"));
     snprintf(c->aliases, sizeof c->aliases, "%s", jr_text(line, "aliases"));
@@ -125,12 +120,12 @@ static bool case_read(struct search_case *c, const json_t *line)
     snprintf(c->reference, sizeof c->reference, "%s", jr_text(line, "reference"));
     snprintf(c->run, sizeof c->run, "%s", jr_text(line, "run"));
     c->plan = *plan ? xstrdup(plan) : NULL;
-    c->shape = journal_number(line, "cluster") <= CLUSTER_STRUCK ? journal_number(line, "cluster") : CLUSTER_NONE;
-    c->reached = json_object_get(line, "reached") ? (unsigned)journal_number(line, "reached") : REACH_UNKNOWN;
+    c->shape = jr_wide_uint(line, "cluster") <= CLUSTER_STRUCK ? jr_wide_uint(line, "cluster") : CLUSTER_NONE;
+    c->reached = json_object_get(line, "reached") ? (unsigned)jr_wide_uint(line, "reached") : REACH_UNKNOWN;
     deeds_load(&c->deeds, line);
-    c->project_lines = (enum project_lines)journal_number(line, "project_lines");
-    c->trials = journal_number(line, "trials");
-    c->is_of_sweep = json_is_true(json_object_get(line, "sweep"));
+    c->project_lines = (enum project_lines)jr_wide_uint(line, "project_lines");
+    c->trials = jr_wide_uint(line, "trials");
+    c->is_of_sweep = jr_bool(line, "sweep");
     fresh_read(c, line);
     aim_read(c, line);
     workload_read(c, line);
@@ -153,7 +148,7 @@ static bool lines_read(const char *directory, off_t *offset, bool (*see)(void *c
             goes_on = see(context, &c);
             search_case_fini(&c);
         }
-        *raised_limit = MAX(*raised_limit, journal_number(line, "raised_limit"));
+        *raised_limit = MAX(*raised_limit, jr_wide_uint(line, "raised_limit"));
         json_decref(line);
         if (text[length - 1] != '\n')
             break; /* Its writer is in the middle of this line, or was killed there. */

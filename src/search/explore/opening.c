@@ -129,8 +129,7 @@ static bool is_learner(const struct opening_finder *f, const struct member *m)
 
 static bool join(struct opening *o, enum opening_side side, const struct member *m)
 {
-    size_t used = strlen(o->side[side]), room = OPENING_NAMES - used;
-    return (size_t)snprintf(o->side[side] + used, room, "%s%s", used ? " " : "", m->process->node) < room;
+    return text_appendf(o->side[side], OPENING_NAMES, "%s%s", *o->side[side] ? " " : "", m->process->node);
 }
 
 static bool is_up_to_date(const struct member *m, const struct member *other)

@@ -1,11 +1,9 @@
 #include "explore/search.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include <xxhash.h>
@@ -16,6 +14,7 @@
 #include "protocol/protocol.h"
 #include "store/tags.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/monotonic.h"
 #include "util/processors.h"
 #include "util/text.h"
@@ -592,10 +591,10 @@ bool search_make_directory(struct search *s, struct drd_error *e)
     if (refs_directory(store, e) < 1)
         return error_set(e, DRD_EXIT_CANNOT, "no store directory");
     snprintf(s->directory, PATH_MAX, "%.4000s/explore", store);
-    if (mkdir(s->directory, 0700) && errno != EEXIST)
+    if (!file_directory_make(s->directory))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", s->directory);
     snprintf(s->directory, PATH_MAX, "%.4000s/explore/%08" PRIx32, store, search_name(&s->options));
-    if (mkdir(s->directory, 0700) && errno != EEXIST)
+    if (!file_directory_make(s->directory))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", s->directory);
     return true;
 }

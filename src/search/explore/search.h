@@ -201,8 +201,6 @@ bool search_next(struct search *s, struct explore_try *t, char **plan, struct sw
 void search_checks_choose(const struct search *s, struct explore_try *t); /* search_next has done that */
 
 /* ---- journal.c ---- */
-struct json_t;
-uint64_t journal_number(const struct json_t *line, const char *key); /* also one that was written as a string */
 bool journal_open(struct search *s, struct drd_error *e); /* reads it if it is to be resumed */
 bool journal_write(struct search *s, const struct search_case *c);
 bool journal_write_limit(struct search *s); /* s->raised_limit, in a line that is no case */

@@ -7,6 +7,7 @@
 #include "simulate/plan.h"
 #include "store/states_option.h"
 #include "util/alloc.h"
+#include "util/text.h"
 #include "util/units.h"
 
 struct mix {
@@ -98,7 +99,7 @@ char *search_plan_limit(const char *plan, uint64_t seconds)
     fprintf(out, "limit %" PRIu64 "\n", seconds);
     for (const char *line = plan; line && *line;) {
         const size_t length = strcspn(line, "\n");
-        if (strncmp(line, "limit ", strlen("limit ")) != 0)
+        if (!text_starts(line, "limit "))
             fprintf(out, "%.*s\n", (int)length, line);
         line += length + (line[length] == '\n');
     }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "explore/builds.h"
 #include "runner/typed.h"
 #include "store/states_option.h"
 #include "util/text.h"
@@ -16,12 +17,6 @@ static void option_print(const char *option, const char *value, FILE *out)
 {
     fprintf(out, " %s ", option);
     text_shell(value, out);
-}
-
-static const char *path_below(const char *path, const char *directory)
-{
-    const size_t length = strlen(directory);
-    return length > 1 && !strncmp(path, directory, length) && path[length] == '/' ? path + length + 1 : path;
 }
 
 /* A shard keeps its runs beside its journal. */
@@ -91,13 +86,13 @@ void search_reproduce(const struct search *s, const struct search_group *g, FILE
         fprintf(out, " --recover-within %" PRIu64, set->recovery);
     if (g->first.plan && value) {
         snprintf(path, sizeof path, "%.4000s/%s.plan", s->directory, value + 1);
-        option_print("--plan", path_below(path, here), out);
+        option_print("--plan", builds_path_shorten(path), out);
     } else if (!g->first.plan) { /* The run is from an old journal. An empty plan selects its simulator. */
         option_print("--plan", "/dev/null", out);
     }
     link_path(s, &g->first, path);
     if (!access(path, R_OK) || search_group_run(s, g, path))
-        option_print("--environment", path_below(path, here), out);
+        option_print("--environment", builds_path_shorten(path), out);
     if (has_directory)
         option_print("--directory", here, out);
 

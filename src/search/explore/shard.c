@@ -12,6 +12,7 @@
 #include "explore/builds.h"
 #include "protocol/protocol.h"
 #include "util/alloc.h"
+#include "util/json_read.h"
 #include "util/monotonic.h"
 #include "util/temporary.h"
 #include "util/text.h"
@@ -60,7 +61,7 @@ static void look_at_others(struct shard *shard)
         struct part *p = &list.part[i];
         if (p->index == shard->index || !part_read_head(p, NULL) || part_difference(shard->head, p->head))
             continue;
-        if (p->is_finished && json_is_true(json_object_get(p->head, "found")))
+        if (p->is_finished && jr_bool(p->head, "found"))
             shard->is_found_elsewhere = true;
         if (!shard->search->options.has_range)
             learn_from(shard, p);

@@ -7,6 +7,8 @@
 #include "explore/builds.h"
 #include "store/pack.h"
 #include "util/alloc.h"
+#include "util/json_read.h"
+#include "util/search.h"
 #include "util/text.h"
 
 /* A case with a fingerprint. The first such case describes its group, so these are folded in a fixed order. */
@@ -106,10 +108,10 @@ static void restore_options(struct merged *m, const struct known *known)
     m->search.options = (struct search_options){
         .setting = {.command = m->command,
                     .model = json_string_value(json_object_get(head, "model_file")),
-                    .faults = json_is_true(json_object_get(search, "faults")),
-                    .recovery = (uint64_t)json_integer_value(json_object_get(search, "recover_within"))},
-        .is_shipped = json_is_true(json_object_get(head, "shipped_workload")),
-        .keep_all = json_is_true(json_object_get(search, "keep_all")),
+                    .faults = jr_bool(search, "faults"),
+                    .recovery = jr_uint(search, "recover_within")},
+        .is_shipped = jr_bool(head, "shipped_workload"),
+        .keep_all = jr_bool(search, "keep_all"),
         .known = known,
     };
 }
@@ -195,7 +197,7 @@ static int by_turn(const void *a, const void *b)
     const struct finding *x = a, *y = b;
     if (x->position != y->position)
         return x->position < y->position ? -1 : 1;
-    return (x->part->index > y->part->index) - (x->part->index < y->part->index);
+    return NUMBER_ORDER(x->part->index, y->part->index);
 }
 
 static void restore_known(struct merged *m)

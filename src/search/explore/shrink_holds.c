@@ -11,6 +11,7 @@
 #include "explore/recurrence.h"
 #include "simulate/plan_holds.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define FENCE_MOST 1024
 #define FEW_HOLDS 4
@@ -91,7 +92,7 @@ static int by_length(const void *left, const void *right)
     const struct run_hold *b = right;
     if (a->ns != b->ns)
         return a->ns < b->ns ? 1 : -1;
-    return (a->time < b->time) - (a->time > b->time);
+    return NUMBER_ORDER(b->time, a->time);
 }
 
 static void sleep_add(struct plan *out, const struct run_hold *hold)

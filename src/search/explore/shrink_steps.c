@@ -6,6 +6,7 @@
 
 #include "store/fault.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 bool step_is_fault(const struct plan_step *step)
 {
@@ -105,9 +106,8 @@ static bool name_drop(struct plan_step *step, int nth)
         return false;
     *shorter.names = '\0';
     for (int i = 0; fault_next_name(&rest, name, sizeof name); i++) {
-        const size_t used = strlen(shorter.names);
         if (i != nth)
-            snprintf(shorter.names + used, sizeof shorter.names - used, "%s%s", used ? " " : "", name);
+            text_appendf(shorter.names, sizeof shorter.names, "%s%s", *shorter.names ? " " : "", name);
     }
     shorter.nodes--;
     *f = shorter;

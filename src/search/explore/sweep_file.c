@@ -45,7 +45,7 @@ static uint32_t item_of(const json_t *list, size_t index)
 static void round_read(struct sweep *w, const json_t *line)
 {
     const json_t *list = json_object_get(line, "places");
-    w->seed = journal_number(line, "seed");
+    w->seed = jr_wide_uint(line, "seed");
     w->plan = xstrdup(jr_text(line, "plan"));
     for (size_t i = 0; i < json_array_size(list) && i < SWEEP_PLACES_MOST; i++) {
         const json_t *item = json_array_get(list, i);
@@ -59,20 +59,20 @@ static void round_read(struct sweep *w, const json_t *line)
 static void line_read(struct search *s, const json_t *line)
 {
     struct sweep *w = &s->sweep;
-    w->surveys = journal_number(line, "surveys");
-    w->vain = (unsigned)journal_number(line, "vain");
-    w->uncounted = journal_number(line, "uncounted");
-    w->has_raft = json_is_true(json_object_get(line, "raft"));
+    w->surveys = jr_wide_uint(line, "surveys");
+    w->vain = (unsigned)jr_wide_uint(line, "vain");
+    w->uncounted = jr_wide_uint(line, "uncounted");
+    w->has_raft = jr_bool(line, "raft");
     /* The places of a round are ranked for one check. */
     if (strcmp(jr_text(line, "check"), s->options.check ? s->options.check : "") != 0)
         return;
 
-    s->is_swept = json_is_true(json_object_get(line, "swept"));
+    s->is_swept = jr_bool(line, "swept");
     if (!w->plan && json_object_get(line, "places"))
         round_read(w, line);
-    const struct sweep_try t = {(enum sweep_kind)journal_number(line, "kind"), (uint32_t)journal_number(line, "first"),
-                                (uint32_t)journal_number(line, "count"), journal_number(line, "ns")};
-    const uint64_t result = journal_number(line, "result");
+    const struct sweep_try t = {(enum sweep_kind)jr_wide_uint(line, "kind"), (uint32_t)jr_wide_uint(line, "first"),
+                                (uint32_t)jr_wide_uint(line, "count"), jr_wide_uint(line, "ns")};
+    const uint64_t result = jr_wide_uint(line, "result");
     if (result > SWEEP_RUNNING && result < SWEEP_RESULTS)
         map_put(&w->result, sweep_try_key(&t), (void *)(uintptr_t)result);
 }

@@ -7,6 +7,7 @@
 
 #include "util/alloc.h"
 #include "util/map.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define CHECKS_MOST 4      /* executions of the check that are aimed at: the first, and the last ones */
@@ -254,14 +255,14 @@ static int by_cost(const void *left, const void *right)
     const struct candidate *b = right;
     if (a->cost != b->cost)
         return a->cost < b->cost ? -1 : 1;
-    return (a->visit < b->visit) - (a->visit > b->visit);
+    return NUMBER_ORDER(b->visit, a->visit);
 }
 
 static int by_group(const void *left, const void *right)
 {
     const struct candidate *a = left;
     const struct candidate *b = right;
-    return a->group != b->group ? (a->group > b->group) - (a->group < b->group) : by_cost(left, right);
+    return a->group != b->group ? NUMBER_ORDER(a->group, b->group) : by_cost(left, right);
 }
 
 /* A sleep changes the run for the later ones of its group. So groups of another size try other things. */

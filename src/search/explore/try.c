@@ -36,6 +36,7 @@
 #include "trace/slow.h"
 #include "trace/visit_log.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/installed.h"
 #include "util/temporary.h"
 #include "util/text.h"
@@ -184,7 +185,7 @@ static void become(const struct explore_setting *s, const char *const *word, con
     }
     if (simulator && !s->is_confined && !slow_is_chosen(getenv(SLOW_VARIABLE), "exec"))
         _exit(simulator_call(word));
-    if (readlink("/proc/self/exe", self, sizeof self - 1) > 0)
+    if (file_link_read("/proc/self/exe", self, sizeof self))
         execv(self, (char *const *)(uintptr_t)word);
     execv("/proc/self/exe", (char *const *)(uintptr_t)word); /* that file is another one by now, or gone */
     _exit(DRD_EXIT_CANNOT);

@@ -37,7 +37,7 @@ static void code_find(const char *output, const char *message, char *code, size_
         found = at + 2 + strspn(at + 2, " ");
     size_t length = strcspn(found, "\r\n");
     for (size_t i = 0; !length && i < sizeof labels / sizeof *labels; i++) {
-        found = text_starts(message, labels[i]) ? message + strlen(labels[i]) : "";
+        found = text_after(message, labels[i]) ?: "";
         length = strcspn(found, ",");
     }
     snprintf(code, size, "%.*s", (int)length, found);

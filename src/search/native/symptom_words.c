@@ -21,11 +21,6 @@ static const char verdicts[] = "aborted broken busy canceled cancelled closed co
                                "eof exceeded exhausted exists false found internal invalid lost nil none null refused "
                                "reset shutdown stopped timed timeout true unauthorized unavailable unreachable";
 
-static bool is_identifier(char c)
-{
-    return isalnum((unsigned char)c) || c == '_';
-}
-
 /* ---- sets ---- */
 
 static uint32_t word_hash(const char *word, size_t length)
@@ -114,8 +109,8 @@ static void ids_replace(char *line)
     for (char *at = line; *at;) {
         size_t length = 0;
         bool is_id = false;
-        while (is_identifier(at[length]) ||
-               (length && strchr("-.+", at[length]) && at[length] && at[length + 1] && is_identifier(at[length + 1]))) {
+        while (text_is_in_word(at[length]) || (length && strchr("-.+", at[length]) && at[length] && at[length + 1] &&
+                                               text_is_in_word(at[length + 1]))) {
             const size_t letters = letters_length(at + length);
             is_id = is_id || isdigit((unsigned char)at[length]) || looks_random(at + length, letters);
             length += letters ? letters : 1;
@@ -192,12 +187,6 @@ static void line_take(struct scan *s, const char *text, size_t length, bool is_d
 
 /* ---- lines ---- */
 
-static const char *line_next(const char *line)
-{
-    line += strcspn(line, "\n");
-    return line + (*line != '\0');
-}
-
 static bool is_changed_line(const char *line)
 {
     return *line && strchr("-+", *line) && line[1] != *line && !isdigit((unsigned char)line[1]);
@@ -205,7 +194,7 @@ static bool is_changed_line(const char *line)
 
 static bool has_diff(const char *lines)
 {
-    for (; *lines; lines = line_next(lines))
+    for (; *lines; lines = text_next_line(lines))
         if (is_changed_line(lines))
             return true;
     return false;
@@ -229,9 +218,9 @@ void wording_make(const char *message, const char *source, struct wording *out)
     *out = (struct wording){0};
     line_take(&s, message, strcspn(message, "\n"), false);
 
-    const char *line = line_next(message);
+    const char *line = text_next_line(message);
     const bool is_diff = has_diff(line);
-    for (unsigned i = 0; *line && i < LINES_MOST; i++, line = line_next(line)) {
+    for (unsigned i = 0; *line && i < LINES_MOST; i++, line = text_next_line(line)) {
         const size_t length = strcspn(line, "\n");
         if (begins_dump(line, length))
             return;

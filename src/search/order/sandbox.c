@@ -19,7 +19,7 @@
 
 static bool is_below(const char *path, const char *directory)
 {
-    return text_starts(path, directory) && (!path[strlen(directory)] || path[strlen(directory)] == '/');
+    return text_is(path, directory) || text_is_below(path, directory);
 }
 
 static void layer_path(const struct sandbox *s, const char *part, size_t layer, char out[PATH_MAX])
@@ -35,7 +35,7 @@ static bool has_inner_mount(const char *directory)
     bool has = false;
     FILE *table = setmntent("/proc/self/mounts", "re");
     for (const struct mntent *m; table && !has && (m = getmntent(table));)
-        has = is_below(m->mnt_dir, directory) && strcmp(m->mnt_dir, directory) != 0;
+        has = text_is_below(m->mnt_dir, directory);
     if (table)
         endmntent(table);
     return has || !table;

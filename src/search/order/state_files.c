@@ -40,9 +40,8 @@ static void file_add(const struct files *f, size_t index, struct changes *all)
 {
     const char *directory = f->inquiry->test->directory;
     char *path = sandbox_path_shown(&f->inquiry->sandbox, f->path.word[index]);
-    const bool is_inside = text_starts(path, directory) && path[strlen(directory)] == '/';
     if (!is_of_runner(path))
-        changes_add(all, STATE_FILE, is_inside ? path + strlen(directory) + 1 : path, NULL, NULL)->id = index;
+        changes_add(all, STATE_FILE, text_below(path, directory) ?: path, NULL, NULL)->id = index;
     free(path);
 }
 

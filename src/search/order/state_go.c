@@ -9,6 +9,7 @@
 #include "order/stops.h"
 #include "program/go.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/text.h"
 
 #define SETTINGS_MOST 16    /* changes of the environment that are tried */
@@ -82,8 +83,7 @@ static void directory_read(const struct stopped *at, char out[PATH_MAX])
 {
     char link[64];
     snprintf(link, sizeof link, "/proc/%d/cwd", at->pid);
-    const ssize_t length = readlink(link, out, PATH_MAX - 1);
-    out[length > 0 ? length : 0] = '\0';
+    file_link_read(link, out, PATH_MAX);
 }
 
 static const char *variable_value(const struct words *environment, const char *name)

@@ -69,7 +69,7 @@ static void found_print(const struct order *o, FILE *out)
     fputs("It fails ", out);
     condition_print(o, ORDER_NAMES, out);
     fprintf(out, ": in %u of %u native run%s, and in 0 of %u %s.\n", o->with.failures, o->with.runs,
-            o->with.runs == 1 ? "" : "s", o->alone.runs, o->kind == ORDER_REPEATED ? "single runs" : "alone");
+            text_plural(o->with.runs), o->alone.runs, o->kind == ORDER_REPEATED ? "single runs" : "alone");
     if (!o->is_minimal)
         fprintf(out, HEADING "The time was too short to tell which of these tests matter; give a longer --for.\n", "");
     if (o->state.kind)
@@ -109,7 +109,7 @@ void order_print(const struct order *o, FILE *out)
     } else if (o->kind == ORDER_NONE) {
         fprintf(out,
                 "It did not fail this way in %u native run%s with the %zu test%s that may run before or beside it.\n",
-                o->with.runs, o->with.runs == 1 ? "" : "s", o->candidates, o->candidates == 1 ? "" : "s");
+                o->with.runs, text_plural(o->with.runs), o->candidates, text_plural(o->candidates));
     } else if (o->kind == ORDER_UNFINISHED) {
         unfinished_print(o, out);
     } else if (o->kind == ORDER_ALONE) {

@@ -1,12 +1,12 @@
 #include "patch/shelf.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "store/refs.h"
+#include "util/file.h"
 #include "util/text.h"
 
 #define ENDING ".patch"
@@ -27,8 +27,7 @@ bool shelf_path(const char *id, char out[PATH_MAX], struct drd_error *e)
     if (!directory_find(directory))
         return error_set(e, DRD_EXIT_CANNOT, "the store directory is gone");
     snprintf(out, PATH_MAX, "%.4020s/%.40s" ENDING, directory, id);
-    return !mkdir(directory, 0700) || errno == EEXIST ||
-           error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", directory);
+    return file_directory_make(directory) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", directory);
 }
 
 static bool is_orphan(const char *name, const struct refs_entry *run, size_t runs)

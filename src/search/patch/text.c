@@ -29,7 +29,7 @@ static void lack_print(const struct patch *p, FILE *out)
     } else {
         fputs("without DRD, a sleep at ", out);
         text_plain(p->place, out);
-        fprintf(out, " did not reproduce this failure (%u variant%s tried)", p->variants, p->variants == 1 ? "" : "s");
+        fprintf(out, " did not reproduce this failure (%u variant%s tried)", p->variants, text_plural(p->variants));
     }
 }
 

@@ -10,6 +10,8 @@
 
 #include "prove/requested_fault.h"
 #include "trace/numbers.h"
+#include "util/digits.h"
+#include "util/text.h"
 
 #define SECOND INT64_C(1000000000)
 #define MS INT64_C(1000000)
@@ -185,9 +187,9 @@ static void messages_change(struct changes *c, const char *sql, uint32_t process
 static const char heard[] = MESSAGE "receiver_process = ?1 AND receiver_sequence <= ?2 ORDER BY receiver_sequence DESC";
 static const char said[] = MESSAGE "sender_process = ?1 AND sender_sequence = ?2";
 
-static bool members_have_protocol(const struct changes *c)
+static bool has_message(const struct changes *c, const char *sql, uint32_t process, uint64_t sequence)
 {
-    sqlite3_stmt *q = messages_find(c, MESSAGE "name <> 'data'", 0, 0);
+    sqlite3_stmt *q = messages_find(c, sql, process, sequence);
     struct message m;
     bool found = false;
     while (q && !found && sqlite3_step(q) == SQLITE_ROW)
@@ -235,17 +237,6 @@ static bool is_durable(int32_t call)
     return call_syncs(call) || call == SYS_rename || call == SYS_renameat || call == SYS_renameat2;
 }
 
-static bool speaks_there(const struct changes *c, uint32_t process, uint64_t sequence)
-{
-    sqlite3_stmt *q = messages_find(c, said, process, sequence);
-    struct message m;
-    bool found = false;
-    while (q && !found && sqlite3_step(q) == SQLITE_ROW)
-        found = message_read(c, q, &m);
-    sqlite3_finalize(q);
-    return found;
-}
-
 static bool is_command(const struct changes *c, uint32_t process, uint64_t received)
 {
     struct trace_event event;
@@ -253,7 +244,7 @@ static bool is_command(const struct changes *c, uint32_t process, uint64_t recei
     struct stream *st = stream_open(c->subject->store, process, &e);
     bool acted = false, good = st && stream_seek(st, received + 1, &e) > 0;
     for (int i = 0; good && !acted && i < TURN && stream_next(st, &event, &e) > 0 && !is_waiting(event.code); i++)
-        acted = is_durable(event.code) || speaks_there(c, process, event.sequence);
+        acted = is_durable(event.code) || has_message(c, said, process, event.sequence);
     stream_close(st);
     return acted;
 }
@@ -337,8 +328,8 @@ static bool bytes_put(const struct trace_bytes *b, size_t size, char value[256],
         const uint8_t c = b->data[i];
         bool plain = c > ' ' && c < 127 && c != '\\';
         v += (size_t)snprintf(value + v, 5, plain ? "%c" : c == '\n' ? "\\n" : "\\x%02x", c);
-        snprintf(words + 2 * i, 3, "%02x", c);
     }
+    hex_write(b->data, size, words);
     return true;
 }
 
@@ -370,7 +361,6 @@ static void taken_add(struct changes *c, struct prove_change *one, const struct 
                       const char *option, const char *value)
 {
     const struct store_process *p = process_of(c->subject, step->at.process);
-    size_t used = strlen(one->option);
     char event[96];
     if (!p || one->mores == PROVE_STEPS - 1)
         return;
@@ -379,7 +369,7 @@ static void taken_add(struct changes *c, struct prove_change *one, const struct 
     to->process = step->at.process;
     to->event = step->taken;
     event_name(p, step->taken, event, sizeof event);
-    snprintf(one->option + used, sizeof one->option - used, "%s%s %.90s=%s", used ? " " : "", option, event, value);
+    text_appendf(one->option, sizeof one->option, "%s%s %.90s=%s", *one->option ? " " : "", option, event, value);
 }
 
 /* State machines that were given the same and differ took something else from outside: all are given what the first took. */
@@ -481,7 +471,7 @@ size_t prove_changes(const struct prove_subject *s, struct prove_change out[PROO
     struct changes c = {.subject = s, .out = out};
     if (!b)
         return 0;
-    c.has_protocol = members_have_protocol(&c);
+    c.has_protocol = has_message(&c, MESSAGE "name <> 'data'", 0, 0);
     taken_changes(&c);
     event_changes(&c, &b->at, PLAN_DROP);
     event_changes(&c, &b->at, PLAN_DELAY);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "trace/java.h"
 
@@ -67,11 +68,6 @@ static int similarity(uint16_t a, uint16_t b)
     return 3 * abs(a - b) <= (a > b ? a : b) ? SIMILAR : 0;
 }
 
-static int larger(int a, int b)
-{
-    return a > b ? a : b;
-}
-
 /* Aligns the neighbours on one side with the lines on that side of `at`. Each inserted line costs a point. */
 static int side_score(const uint16_t neighbour[ANCHOR_REACH], const struct outline *o, size_t at, int direction)
 {
@@ -80,7 +76,7 @@ static int side_score(const uint16_t neighbour[ANCHOR_REACH], const struct outli
         const uint16_t mark = mark_at(o, at, direction * (k + 1));
         for (int i = ANCHOR_REACH - 1; i >= 0; i--) {
             const int paired = similarity(neighbour[i], mark) + score[i + 1][k + 1];
-            score[i][k] = larger(paired, larger(score[i + 1][k], score[i][k + 1] - 1));
+            score[i][k] = MAX(paired, MAX(score[i + 1][k], score[i][k + 1] - 1));
         }
     }
     return score[0][0];

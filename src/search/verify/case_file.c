@@ -295,8 +295,7 @@ static bool step_read(struct verify_case *c, const char *value, struct drd_error
 
 static bool line_read(struct verify_case *c, char *line, bool *has_head, struct drd_error *e)
 {
-    for (size_t length = strlen(line); length && strchr(BLANKS, line[length - 1]);)
-        line[--length] = 0;
+    text_trim_end(line, BLANKS);
     const char *name = word_next(&line);
     char *value = line + strspn(line, BLANKS);
     if (!*name || *name == '#')
@@ -342,18 +341,12 @@ bool case_parse(struct verify_case *c, const char *text, struct drd_error *e)
     return is_good;
 }
 
-static bool has_suffix(const char *path)
-{
-    const char *dot = strrchr(path, '.');
-    return dot && !strcmp(dot, CASE_SUFFIX);
-}
-
 bool case_is_file(const char *path)
 {
     struct stat file;
     if (stat(path, &file) || !S_ISREG(file.st_mode))
         return false;
-    if (has_suffix(path))
+    if (text_ends(path, CASE_SUFFIX))
         return true;
 
     char *text = file.st_size <= FILE_MOST ? textfile_read(path, DRD_EXIT_USAGE, NULL) : NULL;

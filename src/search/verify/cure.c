@@ -72,8 +72,8 @@ enum verify_doubt cure_doubt(const struct check *k)
 
 static bool line_is(const char *line, const char *wanted)
 {
-    wanted += strspn(wanted, " \t");
-    line += strspn(line, " \t");
+    wanted = text_unindented(wanted);
+    line = text_unindented(line);
     return text_starts(line, wanted) && strspn(line + strlen(wanted), " \t") == strcspn(line + strlen(wanted), "\n");
 }
 

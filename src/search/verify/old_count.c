@@ -8,6 +8,7 @@
 #include "store/store.h"
 #include "util/alloc.h"
 #include "util/json.h"
+#include "util/json_read.h"
 #include "util/text.h"
 #include "util/version.h"
 
@@ -44,30 +45,24 @@ struct rate old_series_rate(const struct old_series *s, unsigned first, unsigned
 
 /* ---- reading ---- */
 
-static const char *string_get(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text ? text : "";
-}
-
 static void series_read(struct old_series *s, const json_t *object)
 {
-    text_copy(string_get(object, "outcomes"), s->outcome, sizeof s->outcome);
-    s->failed_ns = (uint64_t)json_integer_value(json_object_get(object, "failed_ns"));
+    jr_text_copy(object, "outcomes", s->outcome, sizeof s->outcome);
+    s->failed_ns = jr_uint(object, "failed_ns");
     for (enum old_clock clock = 0; clock < OLD_CLOCKS; clock++)
-        if (text_is(string_get(object, "clock"), clock_names[clock]))
+        if (text_is(jr_text(object, "clock"), clock_names[clock]))
             s->clock = clock;
 }
 
 static void count_read(struct old_count *c, const json_t *root, uint64_t delay)
 {
-    if (!case_parse(&c->base, string_get(root, "case"), &(struct drd_error){0})) {
+    if (!case_parse(&c->base, jr_text(root, "case"), &(struct drd_error){0})) {
         case_fini(&c->base);
         return;
     }
 
-    const bool has_same_delay = (uint64_t)json_integer_value(json_object_get(root, "delay_ns")) == delay;
-    c->is_shrunk = has_same_delay && json_is_true(json_object_get(root, "shrunk"));
+    const bool has_same_delay = jr_uint(root, "delay_ns") == delay;
+    c->is_shrunk = has_same_delay && jr_bool(root, "shrunk");
     for (enum series kind = 0; kind < SERIES_KINDS; kind++)
         if (kind == SERIES_PLAIN || kind == SERIES_SHORT || c->is_shrunk)
             series_read(&c->series[kind], json_object_get(root, series_names[kind]));
@@ -78,7 +73,7 @@ void old_count_load(struct old_count *c, const char *run, uint64_t delay)
     struct store *s = store_open(run, STORE_READ, NULL);
     char *text = s ? store_fact_text(s, FACT) : NULL;
     json_t *root = text ? json_loads(text, 0, NULL) : NULL;
-    if (text_is(string_get(root, "made_by"), version_full()))
+    if (text_is(jr_text(root, "made_by"), version_full()))
         count_read(c, root, delay);
     json_decref(root);
     free(text);

@@ -95,8 +95,7 @@ static char *copy_path_make(const struct restorer *r, const char *place)
 
 static void name_add(const struct restorer *r, struct words *list, const char *path)
 {
-    const char *directory = r->request->directory;
-    const char *name = text_is_below(path, directory) ? path + strlen(directory) + 1 : path;
+    const char *name = text_below(path, r->request->directory) ?: path;
     const char *top = r->request->relocation->from;
     const bool is_of_other_machine = *top && !text_is_below(path, top); /* such as the job's Python */
     if (!words_have(list->word, name) && !(is_of_other_machine && list == &r->out->restored))

@@ -14,6 +14,7 @@
 #include "trace/schedule.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "verify/java_classes.h"
 #include "verify/java_lines.h"
@@ -168,7 +169,7 @@ static int by_entry(const void *left, const void *right)
 {
     const struct symbol *a = left;
     const struct symbol *b = right;
-    return (a->entry > b->entry) - (a->entry < b->entry);
+    return NUMBER_ORDER(a->entry, b->entry);
 }
 
 static void symbols_read(struct image *image, Elf *elf, Elf_Data *table, size_t names)
@@ -296,7 +297,7 @@ static int by_place(const void *left, const void *right)
         return order;
     if (a->line != b->line)
         return a->line < b->line ? -1 : 1;
-    return (a->copy > b->copy) - (a->copy < b->copy);
+    return NUMBER_ORDER(a->copy, b->copy);
 }
 
 /* Adds the line of the first piece, and returns the number of its pieces. Only the first copy of the line counts. */

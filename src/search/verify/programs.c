@@ -153,8 +153,8 @@ bool programs_link(const char *overlay, const char *path, const char *other)
 
 bool programs_is_of_system(const char *path)
 {
-    return !strncmp(path, "/usr/lib", 8) || !strncmp(path, "/lib", 4) || !strncmp(path, "/usr/bin/", 9) ||
-           !strncmp(path, "/bin/", 5);
+    return text_starts(path, "/usr/lib") || text_starts(path, "/lib") || text_starts(path, "/usr/bin/") ||
+           text_starts(path, "/bin/");
 }
 
 static char *java_path(const struct java_file *f, const char *directory)

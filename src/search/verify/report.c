@@ -312,13 +312,13 @@ static void none_remaining_print(const struct verify_remains *remains, FILE *out
 
     if (remains->unweighed)
         fprintf(out, "           A search of %u runs found %u more failure%s, but not the pause needed.\n",
-                remains->runs, remains->unweighed, remains->unweighed == 1 ? "" : "s");
+                remains->runs, remains->unweighed, text_plural(remains->unweighed));
     else
         fprintf(out, "           A search of %u runs found no other %s.\n", remains->runs,
                 remains->stalls ? "flaky check" : "failure");
     if (remains->stalls)
         fprintf(out, "           It left out %u failure%s after a pause of more than %s.\n", remains->stalls,
-                remains->stalls == 1 ? "" : "s", delay_text(PAUSE_SHORT_MOST, text));
+                text_plural(remains->stalls), delay_text(PAUSE_SHORT_MOST, text));
 }
 
 static void other_print(const struct verify_result *r, FILE *out)
@@ -329,7 +329,7 @@ static void other_print(const struct verify_result *r, FILE *out)
     if (!*r->other.failure.fingerprint || is_shown)
         return;
     if (r->others)
-        fprintf(out, "ALSO       %u run%s failed in another way%s:\n", r->others, r->others == 1 ? "" : "s",
+        fprintf(out, "ALSO       %u run%s failed in another way%s:\n", r->others, text_plural(r->others),
                 case_gap_of(&r->subject) == CASE_GAP_EVENTS ? "" : ", as with the old build");
     else
         fputs("ALSO       A run with other conditions failed in another way:\n", out);
@@ -403,7 +403,7 @@ static void unmet_print(const struct verify_result *r, FILE *out)
     if (!kind)
         fputs("DRD cannot recognize the situation of this bug", out);
     else if (r->doubt == DOUBT_BROKEN)
-        fprintf(out, "a node may still have broken the rule in %u run%s", broken, broken == 1 ? "" : "s");
+        fprintf(out, "a node may still have broken the rule in %u run%s", broken, text_plural(broken));
     else if (cure->met)
         fprintf(out, "the situation came up in only %u of %u runs", cure->met, cure->runs);
     else if (cure->near)
@@ -508,7 +508,7 @@ void verify_print(const struct verify_result *r, bool color, FILE *out)
         old_files_print(r, out);
     passes_print(r, out);
     if (r->unchecked) {
-        fprintf(out, "UNCHECKED  %u run%s: ", r->unchecked, r->unchecked == 1 ? "" : "s");
+        fprintf(out, "UNCHECKED  %u run%s: ", r->unchecked, text_plural(r->unchecked));
         text_plain(r->why_unchecked, out);
         fputc('\n', out);
     }
@@ -543,7 +543,7 @@ static void own_print(const struct verify_result *r, FILE *out)
         fprintf(out, "The old failure is cured: %u runs got past its check.\n", r->passes);
     else
         fprintf(out, "The old failure did not recur, but a cure is not shown: %u run%s got past its check.\n",
-                r->passes, r->passes == 1 ? "" : "s");
+                r->passes, text_plural(r->passes));
     if (r->own == VERIFY_CURED)
         remaining_rate_print(r, out);
 }
@@ -561,7 +561,7 @@ void verify_print_sum(const struct verify_result *r, size_t count, FILE *out)
 {
     const size_t failing = verify_count(r, count, VERIFY_FAILS);
     const size_t errors = verify_count(r, count, VERIFY_ERROR);
-    fprintf(out, "%zu case%s: %zu cured, %zu failing, %zu unknown", count, count == 1 ? "" : "s",
+    fprintf(out, "%zu case%s: %zu cured, %zu failing, %zu unknown", count, text_plural(count),
             verify_count(r, count, VERIFY_CURED), failing, verify_count(r, count, VERIFY_UNKNOWN));
     if (errors)
         fprintf(out, ", %zu could not be run", errors);
@@ -569,6 +569,6 @@ void verify_print_sum(const struct verify_result *r, size_t count, FILE *out)
     for (size_t i = 0; i < count; i++)
         unchecked += r[i].unchecked;
     if (unchecked)
-        fprintf(out, "; %u unchecked run%s", unchecked, unchecked == 1 ? "" : "s");
+        fprintf(out, "; %u unchecked run%s", unchecked, text_plural(unchecked));
     fputc('\n', out);
 }

@@ -11,7 +11,7 @@
 
 #define COMMAND_SHOWN 260 /* bytes that an error has room for */
 
-static void variable_set(const char *variable)
+void target_variable_set(const char *variable)
 {
     const size_t length = strcspn(variable, "=");
     char *name = xstrndup(variable, length);
@@ -34,7 +34,7 @@ static void environment_enter(struct target *t)
         const char *variable = t->test->environment.word[i];
         char *name = xstrndup(variable, strcspn(variable, "="));
         variable_save(t, name);
-        variable_set(variable);
+        target_variable_set(variable);
         free(name);
     }
 }
@@ -106,7 +106,7 @@ bool target_lines_enable(struct target *t, const struct verify_case *c, struct d
 void target_close(struct target *t)
 {
     for (size_t i = t->restore.count; i--;)
-        variable_set(t->restore.word[i]);
+        target_variable_set(t->restore.word[i]);
     words_fini(&t->restore);
     runner_tests_fini(&t->tests);
 }

@@ -20,6 +20,8 @@ bool target_open(struct target *t, const struct verify_case *c, bool is_foreign,
 bool target_lines_enable(struct target *t, const struct verify_case *c, struct drd_error *e);
 void target_close(struct target *t);
 
+/* Sets NAME=value in the environment of this process. NAME alone removes the variable. */
+void target_variable_set(const char *variable);
 /* Replaces a list of NAME=value by the names whose value is different now, except those that differ between shells. */
 void target_compare_environment(struct words *environment);
 

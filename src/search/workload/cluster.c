@@ -14,6 +14,7 @@
 
 #include "record/inside.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/text.h"
 #include "util/unix_socket.h"
 
@@ -72,7 +73,7 @@ int cluster_node_main(const char *path)
 void cluster_start(int node)
 {
     char self[PATH_MAX] = "", path[PATH_MAX], name[16];
-    if (readlink("/proc/self/exe", self, sizeof self - 1) < 0)
+    if (!file_link_read("/proc/self/exe", self, sizeof self))
         workload_unchecked("cannot read /proc/self/exe: %s", strerror(errno));
     file_name(node, "", path);
     snprintf(name, sizeof name, "n%d", node);

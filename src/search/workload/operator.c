@@ -5,6 +5,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "util/text.h"
+
 #define ACTIONS_MOST 32
 
 static const struct action *chosen[ACTIONS_MOST], *current;
@@ -45,7 +47,7 @@ static bool is_listed(const char *list, const char *name)
 {
     for (const char *at = list; *at; at += *at == ',') {
         const size_t length = strcspn(at, ",");
-        if (length == strlen(name) && !strncmp(at, name, length))
+        if (text_bytes_are(at, length, name))
             return true;
         at += length;
     }

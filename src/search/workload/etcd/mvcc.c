@@ -44,7 +44,7 @@ const struct cell *mvcc_cell(const struct mvcc *m, int64_t revision, int key)
     return revision >= 0 && (size_t)revision < m->revisions ? &m->cell[revision][key] : &unknown;
 }
 
-bool mvcc_items_equal(const struct item *a, const struct item *b)
+static bool mvcc_items_equal(const struct item *a, const struct item *b)
 {
     return a->value == b->value && a->created == b->created && a->modified == b->modified && a->version == b->version &&
            a->lease == b->lease;

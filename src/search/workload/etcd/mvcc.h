@@ -57,7 +57,6 @@ void mvcc_fini(struct mvcc *m);
 uint32_t mvcc_value_create(struct mvcc *m);
 const char *mvcc_value_name(uint32_t value, char out[VALUE_NAME_SIZE]); /* the bytes with which the value begins */
 const struct cell *mvcc_cell(const struct mvcc *m, int64_t revision, int key); /* never NULL */
-bool mvcc_items_equal(const struct item *a, const struct item *b);
 /* `the delete of "k3" at revision 212` */
 const char *mvcc_change_words(int64_t revision, int key, const struct item *item, char out[64]);
 /* Whether the first change of `key` after `revision` is known, and is a delete. */

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define WATCHERS_MOST 24
 #define LASTING_MOST 3
@@ -134,11 +135,6 @@ static void watchers_draw(struct subscriber *s, struct chance *c)
     }
 }
 
-static uint64_t earlier(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* A stream that is open at the end of the work stays open for the final check. */
 static void subscriber_step(void *context, struct chance *c)
 {
@@ -152,15 +148,15 @@ static void subscriber_step(void *context, struct chance *c)
         s->habit == LASTING ? NEVER : workload_now() + lasts[s->habit] / 2 + chance_below(c, lasts[s->habit]);
 
     /* A notification for the whole stream cannot cover a watch that is created after the request. */
-    while (s->created < s->watchers && stream_receive(s, earlier(until, end)))
+    while (s->created < s->watchers && stream_receive(s, MIN(until, end)))
         continue;
     if (s->stream && s->habit == SLOW)
         workload_sleep(SECOND + chance_below(c, 2 * SECOND));
-    while (s->stream && workload_now() < earlier(until, end)) {
+    while (s->stream && workload_now() < MIN(until, end)) {
         if (s->asks_progress && chance_below(c, 2))
             etcd_watch_ask_progress(s->stream);
         const uint64_t pause = s->asks_progress ? workload_now() + chance_below(c, SECOND) : NEVER;
-        while (stream_receive(s, earlier(pause, earlier(until, end))))
+        while (stream_receive(s, MIN(pause, MIN(until, end))))
             continue;
     }
     if (workload_now() < end)
@@ -175,7 +171,7 @@ void etcd_watches_start(struct etcd *x, struct chance *c)
     model.has_extras = !chance_below(c, 3);
     model.uses_future = chance_below(c, 2);
     const int first = etcd_any_node(x, c), nodes = x->options->nodes;
-    const int lasting = chance_below(c, 2) ? 1 : (int)earlier(LASTING_MOST, (uint64_t)nodes);
+    const int lasting = chance_below(c, 2) ? 1 : MIN(LASTING_MOST, nodes);
     for (int i = 0; i < lasting; i++) {
         model.node = 1 + (first + i) % nodes;
         subscriber[subscribers++] = model;

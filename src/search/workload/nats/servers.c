@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define ROUTE_PORT 6220 /* plus the number of the node */
 /* The password "admin" in bcrypt. A plain password would put a warning into the log of each start. */
@@ -60,7 +61,7 @@ static bool may_set_sync(const char *path)
     char *line = NULL;
     for (size_t size = 0; in && !may && getline(&line, &size, in) > 0;) {
         line[strcspn(line, "#")] = '\0';
-        may = !text_starts(line + strspn(line, " \t"), "//") &&
+        may = !text_starts(text_unindented(line), "//") &&
               text_mentions_any(line, (const char *const[]){"sync", "include", NULL});
     }
     free(line);

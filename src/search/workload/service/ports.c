@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/map.h"
 #include "util/text.h"
 
@@ -67,7 +68,7 @@ static void sockets_list(struct node *n, struct map *inodes)
         glob(pattern, GLOB_NOSORT, NULL, &files);
         for (size_t k = 0; k < files.gl_pathc; k++) {
             char link[TEXT_MAX] = "";
-            if (readlink(files.gl_pathv[k], link, sizeof link - 1) > 0 && text_starts(link, "socket:["))
+            if (file_link_read(files.gl_pathv[k], link, sizeof link) && text_starts(link, "socket:["))
                 map_put(inodes, strtoull(link + strlen("socket:["), NULL, 10), n);
         }
         free(pattern);

@@ -31,7 +31,7 @@ static void program_start(struct program *p, const char *command)
     p->command = xstrdup(command);
 }
 
-void program_stop(struct program *p)
+static void program_stop(struct program *p)
 {
     kill(-p->pid, SIGKILL);
     waitpid(p->pid, NULL, 0);

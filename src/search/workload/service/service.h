@@ -192,7 +192,6 @@ bool write_is_readable(struct write *w); /* at any node */
 /* ---- program.c ---- */
 
 struct answer program_ask(struct node *n, const char *command, const char *line);
-void program_stop(struct program *p);
 void programs_renew(struct service *s); /* after the faults: restarts those that show no new write */
 
 /* ---- absence.c ---- */
