@@ -25,6 +25,11 @@ enum cmd_flag {
     CMD_DRIVES = 8,  /* records, simulates or replays programs, which DRD does not do on every processor */
 };
 
+/* For the help of a command whose RUN may be left out. */
+#define CMD_RUN_HELP                                                                                                   \
+    "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"                                       \
+    "default) or @~1 (the run before it).\n"
+
 struct drd_command {
     const char *name;
     const char *summary;                /* one line of `drd help`, no full stop */

@@ -66,7 +66,7 @@ static bool logs_name(const struct inputs *all, struct autopsy_input *logs, stru
         const char *word = log_words.item[i];
         const size_t length = strcspn(word, "=");
         size_t n = 0;
-        while (n < all->count && (strlen(all->name[n]) != length || strncmp(all->name[n], word, length) != 0))
+        while (n < all->count && !text_bytes_are(word, length, all->name[n]))
             n++;
         if (n == all->count || !word[length] || !word[length + 1])
             return error_set(e, DRD_EXIT_USAGE, "--log '%s': expected NAME=FILE, with the name of a given node", word);
@@ -95,8 +95,7 @@ static bool is_inside(const char *path, const char *directory)
     char inner[PATH_MAX], outer[PATH_MAX];
     if (!realpath(path, inner) || !realpath(directory, outer))
         return false;
-    const size_t length = strlen(outer);
-    return !strncmp(inner, outer, length) && (!inner[length] || inner[length] == '/');
+    return text_is(inner, outer) || text_is_below(inner, outer);
 }
 
 static bool place_check(const struct inputs *all, struct drd_error *e)

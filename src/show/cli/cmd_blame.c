@@ -1,24 +1,19 @@
 /* drd blame: who proposed the entry at an index, and what became of it. */
 #include "cli/cmd.h"
 
-#include <ctype.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "doc/draw.h"
 #include "report/blame.h"
 #include "steps/step_index.h"
 #include "util/term.h"
+#include "util/text.h"
 #include "views/run_view.h"
 
 static bool read_index(const char *text, uint64_t *index, struct drd_error *e)
 {
-    char *end;
-    errno = 0;
-    *index = strtoull(text, &end, 10);
-    if (!isdigit((unsigned char)*text) || *end || errno || !*index)
+    if (!text_decimal(text, index) || !*index)
         return error_set(e, DRD_EXIT_USAGE, "'%s' is not a log index: expected a number of at least 1", text);
     return true;
 }
@@ -85,8 +80,7 @@ const struct drd_command cmd_blame = {
             "it, the nodes that stored and acknowledged it, the majority that committed it,\n"
             "and the nodes that applied or lost it.\n"
             "\n"
-            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
-            "default) or @~1 (the run before it).\n"
+            CMD_RUN_HELP
             "\n"
             "Exit status: 5 if no entry was seen at INDEX.\n",
     .run = run_blame,

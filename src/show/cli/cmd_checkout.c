@@ -39,7 +39,7 @@ static void print_file(const struct checkout_file *file)
 
 static void print_text(const struct checkout *result, const char *directory)
 {
-    printf("%zu file%s from ", result->files, result->files == 1 ? "" : "s");
+    printf("%zu file%s from ", result->files, text_plural(result->files));
     text_plain(result->root, stdout);
     printf(", in ");
     text_plain(directory, stdout);

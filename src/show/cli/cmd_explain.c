@@ -547,8 +547,7 @@ const struct drd_command cmd_explain = {
             "debugger there. For a Raft cluster, also checks the properties and rules of\n"
             "Raft, and finds periods without progress.\n"
             "\n"
-            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
-            "default) or @~1 (the run before it).\n"
+            CMD_RUN_HELP
             "\n"
             "Exit status: 0 no violation found, 1 violated or a promise is broken, 2 unknown.\n"
             "See also --exit-code and --bisect.\n",

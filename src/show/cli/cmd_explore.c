@@ -183,7 +183,7 @@ static void show_progress(void *context)
     if (s->has_workload)
         failures_announce(w);
     snprintf(w->words, sizeof w->words, "%" PRIu64 " runs, %.2f simulated hours, %zu failure%s", s->done,
-             (double)s->world / 3.6e12, found, found == 1 ? "" : "s");
+             (double)s->world / 3.6e12, found, text_plural(found));
     w->bar.what = w->words;
     if (total != UINT64_MAX)
         progress_step(&w->bar, s->done, total);

@@ -2,7 +2,6 @@
 #include "cli/cmd.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "record/repair.h"
@@ -30,7 +29,7 @@ struct checked {
 static void report(void *context, const char *finding)
 {
     struct checked *k = context;
-    if (k->unfinished && !strncmp(finding, "unfinished:", strlen("unfinished:")))
+    if (k->unfinished && text_starts(finding, "unfinished:"))
         return;
     if (k->c->json)
         jw_string(&k->json, finding);
@@ -143,7 +142,6 @@ const struct drd_command cmd_fsck = {
             "problem. With --repair, first moves what a killed recorder left in shared\n"
             "memory into the file, and marks the run as incomplete. Never removes data.\n"
             "\n"
-            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
-            "default) or @~1 (the run before it).\n",
+            CMD_RUN_HELP,
     .run = run_fsck,
 };

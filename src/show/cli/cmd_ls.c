@@ -21,6 +21,7 @@
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/map.h"
+#include "util/search.h"
 #include "util/term.h"
 #include "util/text.h"
 #include "views/run_view.h"
@@ -197,19 +198,14 @@ static bool is_wanted(const struct listed_run *r)
            strcasestr(r->tags, grep);
 }
 
-static int by_number(uint64_t a, uint64_t b)
-{
-    return a < b ? 1 : a > b ? -1 : 0;
-}
-
 static int by_choice(const void *a, const void *b)
 {
     const struct listed_run *x = a, *y = b;
     int order = 0;
     if (!strcmp(sort, "size"))
-        order = by_number(x->bytes, y->bytes);
+        order = NUMBER_ORDER(y->bytes, x->bytes);
     else if (!strcmp(sort, "nodes"))
-        order = by_number(x->nodes, y->nodes);
+        order = NUMBER_ORDER(y->nodes, x->nodes);
     else if (!strcmp(sort, "verdict"))
         order = strcmp(word_of(x), word_of(y));
     else if (!strcmp(sort, "command"))
@@ -239,26 +235,21 @@ static char *age_text(int64_t seconds, char *out, size_t size)
     return out;
 }
 
-static void put(struct text_table *t, const char *text, bool is_number)
-{
-    text_table_put(t, text, strlen(text), is_number);
-}
-
 static void row_print(struct text_table *t, const struct listed_run *r, time_t now, bool has_notes)
 {
     char name[PATH_MAX + 256], age[TEXT_MAX], size[TEXT_MAX], nodes[TEXT_MAX];
     snprintf(name, sizeof name, *r->tags ? "%s (%.200s)" : "%s", r->name, r->tags);
     snprintf(nodes, sizeof nodes, "%" PRIu64, r->nodes);
     const char *end_of_line = strchrnul(r->notes, '\n');
-    put(t, name, false);
-    put(t, age_text(now - r->began, age, sizeof age), true);
-    put(t, text_size(r->bytes, size, sizeof size), true);
-    put(t, r->nodes ? nodes : "?", true);
-    put(t, r->exit_status, true);
-    put(t, word_of(r), false);
-    put(t, r->typed, false);
+    text_table_put(t, name, false);
+    text_table_put(t, age_text(now - r->began, age, sizeof age), true);
+    text_table_put(t, text_size(r->bytes, size, sizeof size), true);
+    text_table_put(t, r->nodes ? nodes : "?", true);
+    text_table_put(t, r->exit_status, true);
+    text_table_put(t, word_of(r), false);
+    text_table_put(t, r->typed, false);
     if (has_notes)
-        text_table_put(t, r->notes, (size_t)(end_of_line - r->notes), false);
+        text_table_put_bytes(t, r->notes, (size_t)(end_of_line - r->notes), false);
 }
 
 static void print_table(const struct cmd_context *c, const struct listed_run *run, size_t runs)
@@ -272,7 +263,7 @@ static void print_table(const struct cmd_context *c, const struct listed_run *ru
     text_table_fit(t, verdict_width()); /* A script gets one line for each run. */
     time_t now = time(NULL);
     for (size_t i = 0; i < columns; i++)
-        put(t, heading[i], false);
+        text_table_put(t, heading[i], false);
     for (size_t i = 0; i < runs; i++)
         row_print(t, &run[i], now, has_notes);
     text_table_finish(t);

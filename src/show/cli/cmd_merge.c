@@ -84,7 +84,7 @@ static bool run_make(const struct merge_input *input, size_t inputs, const char 
 static void print_connections(uint64_t count, const char *rest)
 {
     char text[TEXT_MAX];
-    printf("%s connection%s %s", text_count(count, text, sizeof text), count == 1 ? "" : "s", rest);
+    printf("%s connection%s %s", text_count(count, text, sizeof text), text_plural(count), rest);
 }
 
 static void print_text(const struct run_view *v, const struct merge_result *r, bool color)

@@ -86,7 +86,6 @@ const struct drd_command cmd_notes = {
     .help = "Prints the notes of a run, or adds a note with -m. Notes are stored in the run\n"
             "file.\n"
             "\n"
-            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
-            "default) or @~1 (the run before it).\n",
+            CMD_RUN_HELP,
     .run = run_notes,
 };

@@ -233,7 +233,6 @@ const struct drd_command cmd_pack = {
             "its processes. Every command accepts a pack, so you can replay it on a machine\n"
             "that has none of them.\n"
             "\n"
-            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
-            "default) or @~1 (the run before it).\n",
+            CMD_RUN_HELP,
     .run = run_pack,
 };

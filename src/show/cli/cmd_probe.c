@@ -190,7 +190,7 @@ static bool facts_read(struct probe_request *r, struct drd_error *e)
         fprintf(stderr, "drd: warning: %s\n", s.warning.message);
     if (is_read)
         fprintf(stderr, "drd: stored %zu facts of %zu node%s in %zu cluster%s; next: drd explain\n", s.facts, s.nodes,
-                s.nodes == 1 ? "" : "s", s.clusters, s.clusters == 1 ? "" : "s");
+                text_plural(s.nodes), s.clusters, text_plural(s.clusters));
     return is_read;
 }
 

@@ -162,14 +162,13 @@ static void side_close(struct side *s, struct report_run *run)
 /* "T07.html", "7f3a9c1.html", "T07-T08.html": in the current directory. */
 static void name_output(const struct report *r, char out[PATH_MAX])
 {
-    size_t used = 0;
-    for (size_t i = 0; i < r->runs && used < PATH_MAX; i++) {
+    *out = '\0';
+    for (size_t i = 0; i < r->runs; i++) {
         const char *base = text_base_name(r->run[i].name), *dot = strrchr(base, '.');
         int length = dot && dot > base && !strcmp(dot, ".drd") ? (int)(dot - base) : (int)strlen(base);
-        used += (size_t)snprintf(out + used, PATH_MAX - used, "%s%.*s", i ? "-" : "", length, base);
+        text_appendf(out, PATH_MAX, "%s%.*s", i ? "-" : "", length, base);
     }
-    if (used < PATH_MAX)
-        snprintf(out + used, PATH_MAX - used, ".html");
+    text_appendf(out, PATH_MAX, ".html");
 }
 
 static void say_written(const struct report *r, const char *path)
@@ -272,10 +271,7 @@ const struct drd_command cmd_report = {
     .help = "Writes one HTML file that needs no network and no DRD. One screen has the\n"
             "explanation, a timeline, the steps of drd log, and each node's state and log.\n"
             "With two runs, it shows both side by side, and opens where they diverge.\n"
-            "\n"
-            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
-            "default) or @~1 (the run before it).\n"
-            "\n"
+            "\n" CMD_RUN_HELP "\n"
             "Exit status: 0 written, 2 the run is not finished, 128 no such run or the file\n"
             "cannot be written.\n",
     .run = run_report,

@@ -68,7 +68,7 @@ static void tell_stage(void *context, const struct shrink_stage *s)
         return;
     printf("%-10s %7zu -> %zu%s, %s -> %s events, %" PRIu64 " run%s\n", s->name, s->before, s->after, unit,
            text_count(s->events_before, before, sizeof before), text_count(s->events_after, after, sizeof after), s->tries,
-           s->tries == 1 ? "" : "s");
+           text_plural(s->tries));
     fflush(stdout);
 }
 
@@ -104,7 +104,7 @@ static void print_remaining(const struct shrink_result *r)
         escape_terminal(fault_text(&f->fault, words, sizeof words), stdout);
         printf(" at %.3f s", (double)f->at / 1e9);
         if (f->reruns)
-            printf(": %u rerun%s without it did not fail", f->reruns, f->reruns == 1 ? "" : "s");
+            printf(": %u rerun%s without it did not fail", f->reruns, text_plural(f->reruns));
         putchar('\n');
     }
     if (r->is_spent)
@@ -252,7 +252,7 @@ static bool cause_find(const struct shrink_origin *from, const struct shrink_opt
     r->seconds += monotonic_seconds() - begun;
     r->tries += t->experiments;
     if (t->experiments && !t->json)
-        printf("%-10s %7u experiment%s\n", "cause", t->experiments, t->experiments == 1 ? "" : "s");
+        printf("%-10s %7u experiment%s\n", "cause", t->experiments, text_plural(t->experiments));
     return true;
 }
 

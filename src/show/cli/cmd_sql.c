@@ -6,6 +6,7 @@
 #include "cli/cmd.h"
 #include "cli/sql_guard.h"
 #include "util/guard.h"
+#include "util/text.h"
 #include "util/textfile.h"
 #include "views/run_view.h"
 #include "views/sql_operations.h"
@@ -62,7 +63,7 @@ static bool query_error(sqlite3 *db, struct drd_error *e)
     const char *said = sqlite3_errmsg(db);
     if (sqlite3_errcode(db) == SQLITE_AUTH)
         return refused(e);
-    if (!strncmp(said, "no such table", 13) || !strncmp(said, "no such column", 14))
+    if (text_starts(said, "no such table") || text_starts(said, "no such column"))
         return error_set(e, DRD_EXIT_USAGE, "%s; run 'drd sql' without a query to list them", said);
     return error_set(e, DRD_EXIT_USAGE, "%s", said);
 }
@@ -129,8 +130,6 @@ const struct drd_command cmd_sql = {
     .options = options,
     .help = "Runs QUERY, or the query on standard input, without changing the run. Without a\n"
             "query, lists the tables. docs/sql.md has examples.\n"
-            "\n"
-            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
-            "default) or @~1 (the run before it).\n",
+            "\n" CMD_RUN_HELP,
     .run = run,
 };

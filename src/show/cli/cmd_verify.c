@@ -20,6 +20,7 @@
 #include "runner/typed.h"
 #include "store/origin.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/monotonic.h"
 #include "util/processors.h"
 #include "util/temporary.h"
@@ -99,12 +100,6 @@ static bool options_read(struct session *s, struct drd_error *e)
     return true;
 }
 
-static bool is_directory(const char *path)
-{
-    struct stat file;
-    return !stat(path, &file) && S_ISDIR(file.st_mode);
-}
-
 static int by_name(const FTSENT **a, const FTSENT **b)
 {
     return strcmp((*a)->fts_name, (*b)->fts_name);
@@ -138,7 +133,7 @@ static bool inputs_read(struct session *s, struct drd_error *e)
     const int names = c->argc - c->dashed;
     s->command = c->dashed ? c->argv + names : NULL;
     for (int i = 0; i < names; i++) {
-        const bool has_many = is_directory(c->argv[i]);
+        const bool has_many = file_is_directory(c->argv[i]);
         const bool is_saved = text_ends(c->argv[i], CASE_SUFFIX) || case_is_file(c->argv[i]);
         if (has_many && !directory_read(&s->input, c->argv[i], e))
             return false;
@@ -172,7 +167,7 @@ static bool scratch_make(struct session *s, struct drd_error *e)
 
 static char *save_path(const struct verify_case *c)
 {
-    if (!is_directory(save) && !text_ends(save, "/"))
+    if (!file_is_directory(save) && !text_ends(save, "/"))
         return xstrdup(save);
 
     const char *colon = strchr(c->failure.fingerprint, ':');

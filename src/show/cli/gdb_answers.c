@@ -206,7 +206,7 @@ static void answer_python(struct ask *q)
     struct replay_frame frame[3];
     char note[256];
     size_t found = 0;
-    if (strncmp(text_base_name(q->a->own->exe), "python", 6) != 0)
+    if (!text_starts(text_base_name(q->a->own->exe), "python"))
         return;
     struct replay_file file = *q->file; /* The shim notes these only where it stops by itself. */
     memcpy(file.registers, q->stop->registers.value, sizeof file.registers);
@@ -455,7 +455,7 @@ void gdb_answers_give(void *context, struct debugger *d, const char *request, FI
     struct ask q = { .a = context, .d = d, .file = tracer_file(d->tracer), .stop = tracer_stopped(d->tracer) };
     size_t length = strcspn(request, " "), which = 0;
     const size_t count = sizeof questions / sizeof *questions;
-    while (which < count && (strncmp(request, questions[which].word, length) || questions[which].word[length]))
+    while (which < count && !text_bytes_are(request, length, questions[which].word))
         which++;
     q.argument = request[length] ? request + length + 1 : "";
     jw_init(&q.json, out);

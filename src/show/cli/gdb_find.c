@@ -5,6 +5,7 @@
 
 #include "trace/numbers.h"
 #include "trace/reader.h"
+#include "views/event_text.h"
 
 #define WINDOW 1024 /* events that are read at a time on the way back: the next one is wider */
 
@@ -25,15 +26,10 @@ static bool is_timer(const struct trace_event *event)
     }
 }
 
-static bool is_noise(int32_t code)
-{
-    return code == TRACE_CLOCK || code == TRACE_TIME || code == TRACE_SWITCH || code == TRACE_TSC;
-}
-
 static bool event_is(const struct trace_event *event, const char *kind)
 {
     if (!*kind)
-        return !is_noise(event->code);
+        return !event_is_noise(event->code);
     if (!strcmp(kind, "timer"))
         return is_timer(event);
     if (!strcmp(kind, "draw") && event->code == SYS_getrandom)

@@ -197,7 +197,7 @@ static bool jobs_run(struct state *s, const volatile int *stop, struct drd_error
         if (place >= 0 && !*stop && !job_end(s, place, e))
             return false;
         snprintf(s->progress, sizeof s->progress, "%" PRIu64 " run%s, %" PRIu64 " failed", s->done,
-                 s->done == 1 ? "" : "s", s->failures);
+                 text_plural(s->done), s->failures);
         s->bar.what = s->progress;
         progress_step(&s->bar, s->done, series->runs);
     }
@@ -218,7 +218,7 @@ static void repeat_print(const struct state *s)
 static void result_print(const struct state *s)
 {
     const struct record_series *series = s->series;
-    const char *plural = s->done == 1 ? "" : "s";
+    const char *plural = text_plural(s->done);
     char id[REFS_ID + 1];
     const char *name = series->is_in_store ? "@" : refs_name(series->recorder.output, id);
     if (s->unchecked) {

@@ -32,7 +32,7 @@ const struct args_option service_options[] = {
 
 static bool client_check(const struct service_command *s, struct drd_error *e)
 {
-    if (!s->client[strspn(s->client, " \t")])
+    if (!*text_unindented(s->client))
         return error_set(e, DRD_EXIT_USAGE, "--client is empty; expected a command such as 'java Client HOST:PORT'");
     if (strchr(s->put, '\n') || strchr(s->get, '\n'))
         return error_set(e, DRD_EXIT_USAGE, "with --client, each request must be one line");
@@ -51,7 +51,7 @@ static bool requests_check(const struct service_command *s, struct drd_error *e)
     if (!strstr(s->put, "VALUE"))
         return error_set(e, DRD_EXIT_USAGE,
                          "--put lacks the word VALUE; expected a request such as 'PUT /keys/KEY VALUE'");
-    if (!s->get[strspn(s->get, " \t")])
+    if (!*text_unindented(s->get))
         return error_set(e, DRD_EXIT_USAGE, "--get is empty; expected a request such as 'GET /keys/KEY'");
     if (s->client)
         return client_check(s, e);

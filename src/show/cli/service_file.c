@@ -26,7 +26,7 @@ static bool has_compose_key(const char *path)
     bool has = false;
     char *text = textfile_read(path, DRD_EXIT_USAGE, NULL);
     for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
-        const char *value = text_starts(line, COMPOSE_KEY) ? line + strlen(COMPOSE_KEY) : NULL;
+        const char *value = text_after(line, COMPOSE_KEY);
         has |= value && strspn(value, " \t\r") == strcspn(value, "#");
     }
     free(text);

@@ -5,13 +5,7 @@
 
 #include "runner/gradle_whole.h"
 #include "util/alloc.h"
-
-static void variable_set(const char *variable)
-{
-    char *name = xstrndup(variable, strcspn(variable, "="));
-    setenv(name, variable + strlen(name) + 1, 1);
-    free(name);
-}
+#include "verify/target.h"
 
 bool test_command_prepare(struct test_command *t, char *const *typed, const volatile int *stop, struct drd_error *e)
 {
@@ -30,7 +24,7 @@ bool test_command_prepare(struct test_command *t, char *const *typed, const vola
         words_add_all(&t->words, all->command.word);
         t->directory = xstrdup(all->directory);
         for (size_t i = 0; i < all->environment.count; i++)
-            variable_set(all->environment.word[i]);
+            target_variable_set(all->environment.word[i]);
     }
     runner_tests_fini(&tests);
     return t->is_built;

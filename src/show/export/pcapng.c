@@ -22,6 +22,7 @@
 #include "util/map.h"
 #include "store/derived.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define FIRST_ADDRESS 0x0a000001u /* 10.0.0.1 */
 #define HELD_MAX (8u << 20) /* bytes of one direction that wait for their receipt; beyond, they are written without it */
@@ -224,12 +225,12 @@ static void make_comment(struct pcapng *x, const struct feed_message *m, char *o
     char a[RUN_NODES_EVENT], b[RUN_NODES_EVENT], text[FEED_TEXT];
     const char *to = m->received.process ? run_node_event(&x->nodes, m->received.process, m->received.sequence, b)
                      : m->to ? "not received" : "not recorded";
-    int used = snprintf(out, size, "%s -> %s: %s",
-                        m->sent.process ? run_node_event(&x->nodes, m->sent.process, m->sent.sequence, a) : "not recorded", to,
-                        words_feed(m, text, sizeof text));
-    if (m->sent.process && m->received.time > m->sent.time && used > 0 && (size_t)used < size)
-        snprintf(out + used, size - (size_t)used, "; %" PRIu64 ".%03" PRIu64 " ms in transit",
-                 (m->received.time - m->sent.time) / 1000000, (m->received.time - m->sent.time) / 1000 % 1000);
+    snprintf(out, size, "%s -> %s: %s",
+             m->sent.process ? run_node_event(&x->nodes, m->sent.process, m->sent.sequence, a) : "not recorded", to,
+             words_feed(m, text, sizeof text));
+    if (m->sent.process && m->received.time > m->sent.time)
+        text_appendf(out, size, "; %" PRIu64 ".%03" PRIu64 " ms in transit",
+                     (m->received.time - m->sent.time) / 1000000, (m->received.time - m->sent.time) / 1000 % 1000);
     words_clean(out);
 }
 

@@ -1,22 +1,10 @@
 #include "export/words.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <string.h>
 
 #include "protocol/fact_words.h"
-
-static void add(char *out, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
-
-static void add(char *out, size_t size, const char *format, ...)
-{
-    size_t used = strlen(out);
-    va_list args;
-    va_start(args, format);
-    if (used < size)
-        vsnprintf(out + used, size - used, format, args);
-    va_end(args);
-}
+#include "util/text.h"
 
 char *words_clean(char *text)
 {
@@ -51,7 +39,7 @@ static void add_fact(const struct raft_fact *f, char *out, size_t size)
 void words_message(const struct raft_message *m, char *out, size_t size)
 {
     if (out[0])
-        add(out, size, "; ");
+        text_appendf(out, size, "; ");
     add_fact(&(struct raft_fact){.kind = RAFT_FACT_SENT, .message = m}, out, size);
 }
 
@@ -62,7 +50,7 @@ const char *words_feed(const struct feed_message *m, char *out, size_t size)
         snprintf(out, size, "%s", m->text);
     else
         snprintf(out, size, "%s, %" PRIu64 " byte%s", words_clean(strcpy(name, m->name)), m->length,
-                 m->length == 1 ? "" : "s");
+                 text_plural(m->length));
     return out;
 }
 
@@ -81,17 +69,19 @@ void words_change(const struct raft_view_change *c, char *out, size_t size)
 {
     out[0] = '\0';
     switch (c->kind) {
-    case RAFT_VIEW_FOLLOWER: add(out, size, "becomes follower in term %" PRIu64, c->node->term); break;
-    case RAFT_VIEW_CANDIDATE: add(out, size, "becomes candidate of term %" PRIu64, c->node->term); break;
-    case RAFT_VIEW_LEADER: add(out, size, "becomes leader of term %" PRIu64, c->node->term); break;
-    case RAFT_VIEW_VOTE: add(out, size, "votes for %.63s in term %" PRIu64, c->candidate, c->node->vote_term); break;
-    case RAFT_VIEW_COMMIT: add(out, size, "commits up to %" PRIu64, c->node->commit); break;
+    case RAFT_VIEW_FOLLOWER: text_appendf(out, size, "becomes follower in term %" PRIu64, c->node->term); break;
+    case RAFT_VIEW_CANDIDATE: text_appendf(out, size, "becomes candidate of term %" PRIu64, c->node->term); break;
+    case RAFT_VIEW_LEADER: text_appendf(out, size, "becomes leader of term %" PRIu64, c->node->term); break;
+    case RAFT_VIEW_VOTE:
+        text_appendf(out, size, "votes for %.63s in term %" PRIu64, c->candidate, c->node->vote_term);
+        break;
+    case RAFT_VIEW_COMMIT: text_appendf(out, size, "commits up to %" PRIu64, c->node->commit); break;
     case RAFT_VIEW_TRUNCATE:
     case RAFT_VIEW_SNAPSHOT:
     case RAFT_VIEW_MEMBERS:
     case RAFT_VIEW_APPEND:
     case RAFT_VIEW_APPLY: add_fact(c->fact, out, size); break;
-    case RAFT_VIEW_SPEAKS: add(out, size, "is a Raft server in term %" PRIu64, c->node->term); break;
+    case RAFT_VIEW_SPEAKS: text_appendf(out, size, "is a Raft server in term %" PRIu64, c->node->term); break;
     }
     words_clean(out);
 }

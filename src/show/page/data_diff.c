@@ -5,6 +5,7 @@
 
 #include "page/html.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 /* An event that is in both runs: the k-th of its kind, node and peer in the one is the k-th in the other. */
 struct mate {
@@ -17,7 +18,7 @@ static int by_key(const void *a, const void *b)
     const struct mate *x = a, *y = b;
     if (x->key != y->key)
         return x->key < y->key ? -1 : 1;
-    return (x->event > y->event) - (x->event < y->event);
+    return NUMBER_ORDER(x->event, y->event);
 }
 
 static uint64_t key_of(const struct diff *d, int side, const struct diff_event *event)

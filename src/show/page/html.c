@@ -6,6 +6,8 @@
 #include <sys/param.h>
 
 #include "util/alloc.h"
+#include "util/digits.h"
+#include "util/text.h"
 
 /* src/show/page/web/, put into the program by page.S. */
 extern const char report_page_html[], report_page_css[], report_page_css_end[], report_page_js[], report_page_js_end[];
@@ -15,9 +17,9 @@ extern const char report_page_html[], report_page_css[], report_page_css_end[], 
 static void put_hash(const char *hex, FILE *out)
 {
     uint8_t bytes[32] = {0};
-    for (size_t i = 0; i < sizeof bytes && strlen(hex) == 64; i++)
-        sscanf(hex + 2 * i, "%2hhx", &bytes[i]);
-    html_base64(bytes, sizeof bytes, out);
+    char text[BASE64_ENCODE_RAW_LENGTH(sizeof bytes) + 1];
+    hex_read(hex, bytes, sizeof bytes);
+    fputs(base64_write(bytes, sizeof bytes, text), out);
 }
 
 static void slot_style_hash(const struct report *r, FILE *out)
@@ -138,7 +140,7 @@ static const struct slot {
 static const struct slot *find_slot(const char *name, size_t length)
 {
     for (size_t i = 0; i < sizeof slots / sizeof *slots; i++) {
-        if (strlen(slots[i].name) == length && !strncmp(slots[i].name, name, length))
+        if (text_bytes_are(name, length, slots[i].name))
             return &slots[i];
     }
     return NULL;

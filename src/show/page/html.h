@@ -57,7 +57,6 @@ bool report_html(struct report *r, FILE *out, struct drd_error *e);
 
 /* html_pack.c. Base64 of the gzip of some bytes. */
 bool html_pack(const void *data, size_t length, FILE *out);
-void html_base64(const uint8_t *data, size_t length, FILE *out);
 /* data*.c */
 void report_data(const struct report *r, FILE *out);
 void data_put_diff(const struct report *r, struct json_writer *j);

@@ -25,9 +25,7 @@ static void put_row(const struct autopsy_table *t, const char *column, const cha
     fprintf(out, "<tr><th scope=\"row\">%s</th>", title);
     for (size_t i = 0; i < t->rows; i++) {
         const char *value = autopsy_cell(t, i, column);
-        fputs("<td>", out);
-        html_put(out, *value ? value : "–");
-        fputs("</td>", out);
+        html_put_between(out, "<td>", *value ? value : "–", "</td>");
     }
     fputs("</tr>\n", out);
 }
@@ -40,9 +38,7 @@ static void put_members(const struct autopsy_report *a, FILE *out)
     fputs("<tr><th scope=\"row\">members</th>", out);
     for (size_t i = 0; i < a->disks.rows; i++) {
         char *members = autopsy_members(a, i);
-        fputs("<td>", out);
-        html_put(out, *members ? members : "–");
-        fputs("</td>", out);
+        html_put_between(out, "<td>", *members ? members : "–", "</td>");
         free(members);
     }
     fputs("</tr>\n", out);

@@ -55,11 +55,8 @@ static void put_nodes(const struct diagnostic *d, size_t nodes, FILE *out)
     fputs("</tr>\n", out);
     for (size_t row = 0; row < nodes; row++) {
         fputs("<tr>", out);
-        for (size_t column = 0; column < NODE_COLUMNS; column++) {
-            fputs("<td>", out);
-            html_put(out, d->fact[row].cell[column]);
-            fputs("</td>", out);
-        }
+        for (size_t column = 0; column < NODE_COLUMNS; column++)
+            html_put_between(out, "<td>", d->fact[row].cell[column], "</td>");
         fputs("</tr>\n", out);
     }
     fputs("</table></li>\n", out);
@@ -74,11 +71,8 @@ static void put_facts(const struct report *r, size_t run, FILE *out)
     fputs("<ul class=\"outcome\">\n", out);
     for (const struct diagnostic_fact *f = d->fact; f < d->fact + d->facts; f++) {
         char *heading = diagnostic_fact_heading(d, f);
-        if (heading) {
-            fputs("<li><strong>", out);
-            html_put(out, heading);
-            fputs("</strong></li>\n", out);
-        }
+        if (heading)
+            html_put_between(out, "<li><strong>", heading, "</strong></li>\n");
         free(heading);
         if (f == d->fact && f->kind == FACT_STATE)
             put_nodes(d, diagnostic_fact_count(d, FACT_STATE), out);

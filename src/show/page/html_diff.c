@@ -10,9 +10,7 @@ static void put_sentence(char *text, FILE *out)
 {
     if (!text)
         return;
-    fputs("<p>", out);
-    html_put(out, text);
-    fputs("</p>\n", out);
+    html_put_between(out, "<p>", text, "</p>\n");
     free(text);
 }
 
@@ -43,9 +41,7 @@ static void put_race(const struct comparison *c, FILE *out)
         fputs("<tr>", out);
         for (int side = 0; side < 2; side++) {
             char *cell = election_race_cell(c, side, row);
-            fputs(row ? "<td>" : "<th scope=\"col\">", out);
-            html_put(out, cell);
-            fputs(row ? "</td>" : "</th>", out);
+            html_put_between(out, row ? "<td>" : "<th scope=\"col\">", cell, row ? "</td>" : "</th>");
             free(cell);
         }
         fputs("</tr>\n", out);

@@ -7,13 +7,6 @@
 
 #define OMISSIONS_NAMED 12
 
-static void put_between(const char *open, const char *text, const char *close, FILE *out)
-{
-    fputs(open, out);
-    html_put(out, text);
-    fputs(close, out);
-}
-
 static void put_argument(const char *word, FILE *out)
 {
     char quoted[PATH_MAX];
@@ -23,7 +16,7 @@ static void put_argument(const char *word, FILE *out)
 
 void report_hint(const char *text, FILE *out)
 {
-    put_between("<p class=\"hint\">", text, "</p>\n", out);
+    html_put_between(out, "<p class=\"hint\">", text, "</p>\n");
 }
 
 static void put_question(const struct report *r, size_t run, const struct page_value *v, FILE *out)
@@ -45,7 +38,7 @@ void report_value(const struct report *r, size_t run, const struct page_value *v
     put_question(r, run, v, out);
     if (v->history)
         fprintf(out, "\" data-history=\"history-%zu-%zu", run, v->history);
-    put_between("\">", text, "</button>", out);
+    html_put_between(out, "\">", text, "</button>");
 }
 
 /* ---- the histories that the page lacks ---- */
@@ -136,16 +129,16 @@ static void table_omissions_put(const struct report *r, size_t run, FILE *out)
 static void put_table(const struct report *r, size_t run, FILE *out)
 {
     const struct page_fields *f = &r->run[run].fields;
-    put_between("<table class=\"fields\"><caption>", f->own->name, " at ", out);
+    html_put_between(out, "<table class=\"fields\"><caption>", f->own->name, " at ");
     report_event_link(r, run, f->moment, out);
     fputs("</caption>\n<thead><tr><th scope=\"col\">field</th>", out);
     for (size_t node = 0; node < f->own->nodes; node++)
-        put_between("<th scope=\"col\">", f->own->node[node].name, "</th>", out);
+        html_put_between(out, "<th scope=\"col\">", f->own->node[node].name, "</th>");
     fputs("</tr></thead>\n<tbody>\n", out);
 
     for (size_t i = 0; i < f->rows; i++) {
         fputs(i < f->differing ? "<tr class=\"differs\">" : "<tr>", out);
-        put_between("<th scope=\"row\">", f->path[i], "</th>", out);
+        html_put_between(out, "<th scope=\"row\">", f->path[i], "</th>");
         for (size_t node = 0; node < f->own->nodes; node++) {
             const struct outline_row *field = outline_row_find(&f->own->node[node], f->path[i]);
             fputs(field ? "<td>" : "<td>-", out);
@@ -157,7 +150,7 @@ static void put_table(const struct report *r, size_t run, FILE *out)
     }
     fputs("</tbody></table>\n", out);
     for (size_t i = 0; i < f->own->unreads; i++)
-        put_between("<p class=\"hint\">DRD did not find the struct of ", f->own->unread[i], ".</p>\n", out);
+        html_put_between(out, "<p class=\"hint\">DRD did not find the struct of ", f->own->unread[i], ".</p>\n");
     table_omissions_put(r, run, out);
 }
 
@@ -185,13 +178,13 @@ void report_fields(const struct report *r, size_t run, FILE *out)
 static void put_change(const struct report *r, size_t run, const struct why_access *c, FILE *out)
 {
     char function[WHY_TEXT];
-    put_between("<li data-at=\"", c->step, "\">", out);
+    html_put_between(out, "<li data-at=\"", c->step, "\">");
     if (*c->heading)
         report_hint(c->heading, out);
     if (c->skipped)
-        fprintf(out, "<p class=\"hint\">... %" PRIu64 " more change%s</p>", c->skipped, c->skipped == 1 ? "" : "s");
+        fprintf(out, "<p class=\"hint\">... %" PRIu64 " more change%s</p>", c->skipped, text_plural(c->skipped));
     report_event_link(r, run, c->step, out);
-    put_between(" <code>", c->change, "</code> ", out);
+    html_put_between(out, " <code>", c->change, "</code> ");
     if (!*c->place->file)
         fputs(c->visit.number ? "in a library" : "when DRD first saw it", out);
     for (size_t i = 0; i <= WHY_CALLERS && *c->place[i].file; i++)
@@ -208,12 +201,12 @@ void report_histories(const struct report *r, size_t run, FILE *out)
     for (size_t i = 0; i < f->histories; i++) {
         const struct why_answer *a = &f->history[i].answer;
         fprintf(out, "<div class=\"history\" id=\"history-%zu-%zu\" hidden>", run, i + 1);
-        put_between("<h3>", a->history.field, "</h3>\n<ol>\n", out);
+        html_put_between(out, "<h3>", a->history.field, "</h3>\n<ol>\n");
         for (size_t k = 0; k < a->history.rows; k++)
             put_change(r, run, &a->history.row[k], out);
         fputs("</ol>\n", out);
         if (*f->history[i].end)
-            put_between("<p class=\"hint\">Changes after ", f->history[i].end, " are left out.</p>\n", out);
+            html_put_between(out, "<p class=\"hint\">Changes after ", f->history[i].end, " are left out.</p>\n");
         for (size_t k = 0; k < a->notes; k++)
             report_hint(a->note[k], out);
         if (a->is_cut)

@@ -72,9 +72,7 @@ void report_logs(const struct report *r, size_t run, FILE *out)
     for (size_t i = 0; i < s->lanes; i++) {
         if (s->lane[i].node < 0)
             continue;
-        fputs("<th scope=\"col\">", out);
-        html_put(out, s->lane[i].name);
-        fputs("</th>", out);
+        html_put_between(out, "<th scope=\"col\">", s->lane[i].name, "</th>");
     }
     fputs("</tr></thead>\n<tbody>\n", out);
     for (uint64_t i = 0; i < t->rows; i++)

@@ -14,9 +14,7 @@ static void put_test(const struct report_run *run, const struct failure_item *it
     char event[RAFT_NODE_NAME + 64];
     verdict_event(v, &at, event, sizeof event);
 
-    fputs("<li><strong>", out);
-    html_put(out, item->test);
-    fputs("</strong> ", out);
+    html_put_between(out, "<li><strong>", item->test, "</strong> ");
     if (item->line)
         html_printf(out, "%s:%u: ", text_base_name(item->file), item->line);
     html_put(out, item->message);

@@ -11,6 +11,7 @@
 #include "sections/diagnosis_words.h"
 #include "sections/waits.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define THREADS_MOST 6 /* page.css has a class for each */
@@ -267,7 +268,7 @@ static int by_start(const void *a, const void *b)
     const struct waiter *y = *(const struct waiter *const *)b;
     if (x->since != y->since)
         return x->since < y->since ? -1 : 1;
-    return (x->id > y->id) - (x->id < y->id);
+    return NUMBER_ORDER(x->id, y->id);
 }
 
 static void add_waits(struct threads *t, const struct hang *h)

@@ -50,9 +50,7 @@ void report_why(const struct report *r, size_t run, FILE *out)
     if (!a || !a->rows)
         return;
 
-    fputs("<p>", out);
-    html_put(out, why_title_text(a, title));
-    fputs("</p>\n<ol>\n", out);
+    html_put_between(out, "<p>", why_title_text(a, title), "</p>\n<ol>\n");
     for (size_t i = 0; i < a->rows; i++)
         put_row(r, run, i, out);
     fputs("</ol>\n", out);

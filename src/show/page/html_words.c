@@ -163,9 +163,7 @@ static void put_step(const struct report *r, size_t run, const struct chain_step
 {
     const char *node = r->run[run].verdict->model->node[step->at.node].name;
     const bool named = sentence_is_of(&step->says, node);
-    fputs("<p><strong class=\"who\">", out);
-    html_put(out, node);
-    fputs(named ? "</strong>" : "</strong> ", out);
+    html_put_between(out, "<p><strong class=\"who\">", node, named ? "</strong>" : "</strong> ");
     put_linked(r, run, &step->says, named, out);
     fputs("</p>", out);
 }
@@ -176,9 +174,8 @@ static void put_time(const struct report_run *r, const struct raft_witness *at, 
     uint64_t time;
     if (!stream_time(r->store, at->process, at->sequence, &time, NULL))
         return;
-    fputs("<span class=\"when\">", out);
-    html_put(out, text_duration(run_view_since(r->scene.run, time), when, sizeof when));
-    fputs("</span>", out);
+    text_duration(run_view_since(r->scene.run, time), when, sizeof when);
+    html_put_between(out, "<span class=\"when\">", when, "</span>");
 }
 
 void report_chain(const struct report *r, size_t run, FILE *out)

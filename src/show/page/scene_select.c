@@ -5,6 +5,7 @@
 
 #include "page/scene.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 struct candidate {
     uint64_t distance; /* in rows */
@@ -28,7 +29,7 @@ static int by_distance(const void *one, const void *other)
     const struct candidate *b = other;
     if (a->distance != b->distance)
         return a->distance < b->distance ? -1 : 1;
-    return (a->row > b->row) - (a->row < b->row);
+    return NUMBER_ORDER(a->row, b->row);
 }
 
 /* The nearest rows come first. During the pass the end matters too, because the next row may have a pin. */

@@ -244,7 +244,7 @@ static char *agreement_text(const struct comparison *c)
             time_text(&c->side[t->side], t->step[t->side].at.time, text));
     const uint64_t steps = MIN(t->steps[0], t->steps[1]);
     return xasprintf("DRD saw no difference in %s%s step%s of Raft%s.", steps > TWINS_STEPS_MAX ? "the first " : "",
-                     text_count(MIN(steps, TWINS_STEPS_MAX), text, sizeof text), steps == 1 ? "" : "s",
+                     text_count(MIN(steps, TWINS_STEPS_MAX), text, sizeof text), text_plural(steps),
                      t->steps[0] == t->steps[1] ? "" : ", apart from their number");
 }
 

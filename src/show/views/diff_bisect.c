@@ -45,10 +45,7 @@ struct script {
 /* The rest of a path inside the directory, or NULL. */
 static const char *path_below(const char *path, const char *directory)
 {
-    const size_t length = strlen(directory);
-    if (!text_starts(path, directory) || (path[length] && path[length] != '/'))
-        return NULL;
-    return path + length + (path[length] == '/');
+    return text_is(path, directory) ? "" : text_below(path, directory);
 }
 
 static bool side_read(struct side *s, const struct run_view *run, const char *program)

@@ -10,11 +10,6 @@
 
 #define NAME_COLUMNS 28 /* A longer name loses its namespaces, except with -v. */
 
-static const char *plural(size_t count)
-{
-    return count == 1 ? "" : "s";
-}
-
 char *changes_problem_text(const struct changed_code *c)
 {
     if (c->state == REPOSITORY_READ)
@@ -110,10 +105,12 @@ static void list_print(const struct changed_code *c, bool is_verbose, FILE *out)
     if (c->rans)
         fold_printf(out, DIFF_SCREEN_COLUMNS,
                     "%zu function%s changed between %s and %s. %s, changed lines of %s%zu ran.%s", changed,
-                    plural(changed), good, bad, when, seen, c->rans, c->rans > 1 ? " Those that first ran last:" : "");
+                    text_plural(changed), good, bad, when, seen, c->rans,
+                    c->rans > 1 ? " Those that first ran last:" : "");
     else
         fold_printf(out, DIFF_SCREEN_COLUMNS, "%zu function%s changed between %s and %s. %s, %s.", changed,
-                    plural(changed), good, bad, when, *seen ? "DRD saw no changed line run" : "no changed line ran");
+                    text_plural(changed), good, bad, when,
+                    *seen ? "DRD saw no changed line run" : "no changed line ran");
 
     const size_t rows = is_verbose ? c->rans : MIN(c->rans, CHANGES_SHOWN);
     rows_print(c, rows, is_verbose, out);

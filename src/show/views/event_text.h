@@ -8,6 +8,12 @@
 #include "trace/reader.h"
 #include "util/json.h"
 
+/* These events say little about a node, and are most of its events. */
+static inline bool event_is_noise(int32_t code)
+{
+    return code == TRACE_CLOCK || code == TRACE_TIME || code == TRACE_SWITCH || code == TRACE_TSC;
+}
+
 /* What happened, on one line without its end: "recvfrom 7 -> 58 bytes  "..."". At most `quote` characters of data. */
 void event_line(const struct trace_event *event, int quote, FILE *out);
 

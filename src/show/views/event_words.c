@@ -13,6 +13,7 @@
 
 #include "formats/fields.h"
 #include "trace/names.h"
+#include "util/digits.h"
 #include "util/text.h"
 
 #define LETTERS_LEAST 4 /* in a row, to count as a text among binary data; as in strings(1) */
@@ -26,8 +27,7 @@ void words_quoted(struct trace_bytes bytes, size_t most, FILE *out)
 
 void words_hexadecimal(struct trace_bytes bytes, size_t most, FILE *out)
 {
-    for (size_t i = 0; i < bytes.length && i < most / 2; i++)
-        fprintf(out, "%02x", bytes.data[i]);
+    hex_print(bytes.data, MIN(bytes.length, most / 2), out);
     fputs(bytes.length > most / 2 ? "..." : "", out);
 }
 

@@ -153,7 +153,7 @@ static void print_actions(const struct search *s)
             continue;
         fputs("Never succeeded: ", stdout);
         escape_terminal(a->name, stdout);
-        printf(" failed %" PRIu64 " time%s%s", a->failed, a->failed == 1 ? "" : "s", *a->reason ? ", last with: " : "");
+        printf(" failed %" PRIu64 " time%s%s", a->failed, text_plural(a->failed), *a->reason ? ", last with: " : "");
         escape_terminal(a->reason, stdout);
         putchar('\n');
     }
@@ -165,7 +165,7 @@ static void print_unjudged(const struct search *s)
     for (const struct unjudged_reason *r = s->unjudged.reason; r < s->unjudged.reason + s->unjudged.reasons; r++) {
         fputs("Not judged: ", stdout);
         escape_terminal(r->text, stdout);
-        printf(" (%" PRIu64 " run%s%s%s)\n", r->runs, r->runs == 1 ? "" : "s", *r->run ? "; see drd explain " : "",
+        printf(" (%" PRIu64 " run%s%s%s)\n", r->runs, text_plural(r->runs), *r->run ? "; see drd explain " : "",
                r->run);
         rest -= r->runs;
     }
@@ -224,7 +224,7 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
     if (!s->options.is_shipped)
         print_unreached(s);
     printf("%s%s run%s, %zu failure%s%s", term_code(c->color, search_exit(s) ? TERM_BAD : TERM_GOOD),
-           text_count(s->done, all, sizeof all), s->done == 1 ? "" : "s", found, found == 1 ? "" : "s",
+           text_count(s->done, all, sizeof all), text_plural(s->done), found, text_plural(found),
            term_code(c->color, TERM_PLAIN));
     for (size_t k = 0, shown = 0; k < TRIAGE_KINDS; k++)
         if (s->count[k])

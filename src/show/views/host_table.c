@@ -24,11 +24,6 @@ static bool begins_node(const struct run_view *v, const struct store_process *p,
     return true;
 }
 
-static void put(struct text_table *t, const char *text, bool is_number)
-{
-    text_table_put(t, text, strlen(text), is_number);
-}
-
 static void put_nodes(struct text_table *t, const struct run_view *v, uint32_t host)
 {
     char *names = NULL;
@@ -39,7 +34,7 @@ static void put_nodes(struct text_table *t, const struct run_view *v, uint32_t h
             fprintf(out, "%s%s", ftell(out) > 0 ? " " : "", p->node);
     }
     fclose(out);
-    put(t, *names ? names : "-", false);
+    text_table_put(t, *names ? names : "-", false);
     free(names);
 }
 
@@ -47,18 +42,18 @@ static void put_offset(struct text_table *t, int64_t ns, bool is_known)
 {
     char text[TEXT_MAX];
     snprintf(text, sizeof text, "%+.4f s", (double)ns / 1e9);
-    put(t, is_known ? text : "?", true);
+    text_table_put(t, is_known ? text : "?", true);
 }
 
 static void put_host(struct text_table *t, const struct run_view *v, const struct host *h, uint32_t number)
 {
     char text[TEXT_MAX];
-    put(t, h->name, false);
+    text_table_put(t, h->name, false);
     put_nodes(t, v, number);
-    put(t, text_count(h->connections, text, sizeof text), true);
+    text_table_put(t, text_count(h->connections, text, sizeof text), true);
     put_offset(t, h->monotonic_offset, h->connections || number == 1);
     put_offset(t, h->wall_offset, h->connections || number == 1);
-    put(t, h->error < 0 ? "unknown" : text_duration((uint64_t)h->error, text, sizeof text), true);
+    text_table_put(t, h->error < 0 ? "unknown" : text_duration((uint64_t)h->error, text, sizeof text), true);
 }
 
 void host_table_print(const struct run_view *v, bool color)
@@ -72,7 +67,7 @@ void host_table_print(const struct run_view *v, bool color)
     struct text_table *t = text_table_create(sizeof heading / sizeof *heading, CELL_LONGEST, color, stdout);
     text_table_fit(t, verdict_width());
     for (size_t i = 0; i < sizeof heading / sizeof *heading; i++)
-        put(t, heading[i], i >= 2);
+        text_table_put(t, heading[i], i >= 2);
     for (size_t i = 0; i < count; i++)
         put_host(t, v, &host[i], (uint32_t)i + 1);
     text_table_finish(t);

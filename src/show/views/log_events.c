@@ -22,29 +22,18 @@ static bool node_selected(const struct log *l, const struct store_process *p)
     return !l->named.count || named_nodes_have(&l->named, p);
 }
 
-/* Without --kind and --all: what says little about a node and is most of its events. */
-static bool is_noise(int32_t code)
-{
-    return code == TRACE_CLOCK || code == TRACE_TIME || code == TRACE_SWITCH || code == TRACE_TSC;
-}
-
 static bool kind_selected(const struct log *l, int32_t code)
 {
     for (size_t i = 0; i < l->options->kinds.count; i++)
         if (!fnmatch(l->options->kinds.item[i], trace_code_name(code), 0))
             return true;
-    return !l->options->kinds.count && (l->options->all || !is_noise(code));
-}
-
-static bool bound_is(const struct log_bound *b, const struct trace_event *e)
-{
-    return b->is_event && b->at.process == e->process && b->at.sequence == e->sequence;
+    return !l->options->kinds.count && (l->options->all || !event_is_noise(code));
 }
 
 static bool before_range(struct log *l, const struct trace_event *e)
 {
     if (!l->started)
-        l->started = !l->from.given || (l->from.is_event ? bound_is(&l->from, e) : e->time >= l->from.at.time);
+        l->started = !l->from.given || (l->from.is_event ? log_bound_is(&l->from, e) : e->time >= l->from.at.time);
     return !l->started;
 }
 
@@ -192,7 +181,7 @@ bool log_events_print(struct log *l)
         if (l->to.given && !l->to.is_event && event.time > l->to.at.time)
             break;
         log_event_print(l, &event, stdout);
-        if (bound_is(&l->to, &event) || ferror(stdout))
+        if (log_bound_is(&l->to, &event) || ferror(stdout))
             break;
     }
     timeline_close(t);
@@ -209,7 +198,7 @@ static enum graph_want graph_want(void *context, const struct trace_event *event
         return GRAPH_SKIP;
     }
     bool in_range = !before_range(l, event);
-    *stop = bound_is(&l->to, event);
+    *stop = log_bound_is(&l->to, event);
     if (!in_range || !p || !node_selected(l, p) || (l->options->kinds.count && !kind_selected(l, event->code)))
         return GRAPH_SKIP;
     return l->options->all || l->options->kinds.count ? GRAPH_SHOW : GRAPH_MEANING;

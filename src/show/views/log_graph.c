@@ -150,8 +150,7 @@ static void head(struct graph *x)
 
 static void words_add(char words[LABEL_MOST], const char *text)
 {
-    size_t used = strlen(words);
-    snprintf(words + used, LABEL_MOST - used, "%s%s", used ? "; " : "", text);
+    text_appendf(words, LABEL_MOST, "%s%s", *words ? "; " : "", text);
 }
 
 static void label_add(struct graph *x, const char *text)
@@ -171,7 +170,7 @@ static void row_put(struct graph *x, const struct lanes_row *draw, int node, con
     size_t lanes = x->lanes.count * LANES_CELL, room = x->width > lanes ? x->width - lanes : 1;
     run_node_own_event(&x->nodes, node, at->process, at->sequence, event);
     if (x->row.part && draw == &x->row.draw)
-        snprintf(event + strlen(event), sizeof event - strlen(event), ".%" PRIu32, x->row.part);
+        text_appendf(event, sizeof event, ".%" PRIu32, x->row.part);
     snprintf(text, sizeof text, "%-*s %5" PRIu64 ".%03" PRIu64 " s  %s", (int)x->names, event, ns / 1000000000,
              ns / 1000000 % 1000, label);
     lanes_put(&x->lanes, draw, x->out);

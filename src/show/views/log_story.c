@@ -10,6 +10,7 @@
 #include "trace/schedule.h"
 #include "raft/lives.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "views/event_text.h"
 #include "views/log_kinds.h"
@@ -240,10 +241,9 @@ static void step_see(void *context, const struct raft_step *step)
     else
         step_story_text(t->names, step, text + label);
     free(start);
-    const size_t length = strlen(text);
     const bool is_cause = step->at.order == t->cause_order;
     if (is_cause)
-        snprintf(text + length, sizeof text - length, "  <-- %s", raft_classes[s->view->cause->class].id);
+        text_appendf(text, sizeof text, "  <-- %s", raft_classes[s->view->cause->class].id);
     if (!text[label] || (s->grep && !strstr(text, s->grep)))
         return;
 
@@ -274,7 +274,7 @@ static bool is_node(const struct teller *t, uint32_t process)
 static int end_order(const void *a, const void *b)
 {
     const struct ending *x = a, *y = b;
-    return (x->time > y->time) - (x->time < y->time);
+    return NUMBER_ORDER(x->time, y->time);
 }
 
 static bool has_sigkill(const struct store_process *p)
@@ -410,7 +410,7 @@ static int bound_compare(const struct log_bound *b, const struct raft_fact *f)
     if (f->sequence > b->at.sequence)
         return 1;
     const uint32_t part = f->part ? f->part : 1;
-    return b->at.part ? (part > b->at.part) - (part < b->at.part) : 0;
+    return b->at.part ? NUMBER_ORDER(part, b->at.part) : 0;
 }
 
 static void range_begin(struct teller *t, uint64_t order)
@@ -466,16 +466,11 @@ static void fact_see(void *context, const struct raft_observation *seen)
         range_end(t, t->order);
 }
 
-static bool is_bound(const struct log_bound *b, const struct trace_event *event)
-{
-    return b->is_event && b->at.process == event->process && b->at.sequence == event->sequence;
-}
-
 /* A fault inside a process, and an event that the user named, are printed as events. */
 static void event_add(struct teller *t, const struct trace_event *event)
 {
     const bool is_fault = event->code == TRACE_HOLD && event->field[0] == HOLD_FAULT;
-    const bool is_named = is_bound(&t->story->from, event) || is_bound(&t->story->to, event);
+    const bool is_named = log_bound_is(&t->story->from, event) || log_bound_is(&t->story->to, event);
     if (!is_fault && (!is_named || t->event_has_row))
         return;
 
@@ -520,7 +515,7 @@ static bool event_see(void *context, const struct trace_event *event)
     ends_add(t, event->time);
     if (p)
         t->is_running[p - t->run->process] = event->sequence + 1 < p->events;
-    if (is_bound(&s->from, event))
+    if (log_bound_is(&s->from, event))
         range_begin(t, t->order + 1);
     log_lines_see(&t->lines, event, p && t->is_node[p - t->run->process]);
     if (p && event->sequence + 1 == p->events)
@@ -537,7 +532,7 @@ static bool event_see(void *context, const struct trace_event *event)
         if (ftell(t->memory))
             waiting_add(t, (struct log_row){.text = memory_take(t)}, (struct log_item){0});
     }
-    if (is_bound(&s->to, event) || is_late)
+    if (log_bound_is(&s->to, event) || is_late)
         range_end(t, t->order);
     return !t->has_ended && !ferror(stdout);
 }

@@ -13,6 +13,11 @@ struct log_bound {
     struct step_at at;
 };
 
+static inline bool log_bound_is(const struct log_bound *b, const struct trace_event *event)
+{
+    return b->is_event && b->at.process == event->process && b->at.sequence == event->sequence;
+}
+
 struct log_story {
     const struct step_view *view;
     struct log_style style;

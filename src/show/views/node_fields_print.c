@@ -78,11 +78,6 @@ const char **node_fields_paths(const struct node_fields *f, size_t *count, size_
     return sorted;
 }
 
-static void cell_put(struct text_table *t, const char *text)
-{
-    text_table_put(t, text, strlen(text), false);
-}
-
 /* With LIKENESSES, it prints all rows. */
 static void table_print(struct columns all, const char *heading, enum likeness wanted, bool color)
 {
@@ -96,15 +91,15 @@ static void table_print(struct columns all, const char *heading, enum likeness w
         if (!t) {
             putchar('\n');
             t = text_table_create(1 + columns, 0, color, stdout);
-            cell_put(t, heading);
+            text_table_put(t, heading, false);
             for (size_t k = 0; k < columns; k++)
-                cell_put(t, columns < all.count ? "all" : all.column[k].name);
+                text_table_put(t, columns < all.count ? "all" : all.column[k].name, false);
         }
-        cell_put(t, path[i]);
+        text_table_put(t, path[i], false);
         for (size_t k = 0; k < columns; k++) {
             const struct outline_row *r = outline_row_find(&all.column[k], path[i]);
             char *value = r ? text_visible(r->value, strlen(r->value), VALUE_WIDTH) : xstrdup("-");
-            cell_put(t, value);
+            text_table_put(t, value, false);
             free(value);
         }
     }

@@ -50,8 +50,7 @@ void named_step_prepare(const struct run_view *run, const char *name)
 
 static void known_add(char known[KNOWN_SIZE], const char *name)
 {
-    const size_t used = strlen(known);
-    snprintf(known + used, KNOWN_SIZE - used, "%s%s", used ? ", " : "", name);
+    text_appendf(known, KNOWN_SIZE, "%s%s", *known ? ", " : "", name);
 }
 
 static bool fail_unknown(const struct conclusion_run *run, const struct short_names *names, const char *name,

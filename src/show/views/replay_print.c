@@ -218,7 +218,7 @@ void replay_print_text(const struct replay_print *print)
         puts(print->unrecorded);
     if (t.inexact)
         printf("%" PRIu64 " inexact preemption%s: the calls match, but the memory may differ from the recording\n",
-               t.inexact, t.inexact == 1 ? "" : "s");
+               t.inexact, text_plural(t.inexact));
     printf("%s, ", text_members(t.nodes, t.helpers, members, sizeof members));
     if (t.processes > t.nodes + t.helpers)
         printf("%zu processes, ", t.processes);

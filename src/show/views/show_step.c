@@ -131,7 +131,7 @@ static int node_next(const struct step_moment *m, const struct step_names *n, in
 
 static void text_put(struct text_table *t, const char *text)
 {
-    text_table_put(t, *text ? text : "-", *text ? strlen(text) : 1, false);
+    text_table_put(t, *text ? text : "-", false);
 }
 
 static void number_put(struct text_table *t, uint64_t value)
@@ -139,7 +139,7 @@ static void number_put(struct text_table *t, uint64_t value)
     char text[TEXT_MAX] = "-";
     if (value)
         text_number(value, text, sizeof text);
-    text_table_put(t, text, strlen(text), true);
+    text_table_put(t, text, true);
 }
 
 static void node_put(struct text_table *t, const struct step_names *n, int node, const struct moment_node *now)

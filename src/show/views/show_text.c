@@ -86,7 +86,7 @@ static void row_put(struct text_table *t, const char *const cell[CELLS])
 {
     for (int i = 0; i < CELLS; i++)
         if ((i != PID && i != STREAM) || !is_narrow())
-            text_table_put(t, cell[i], strlen(cell[i]), i != NODE && i != PROGRAM && i != END);
+            text_table_put(t, cell[i], i != NODE && i != PROGRAM && i != END);
 }
 
 static void process_put(struct text_table *t, const struct run_view *v, const struct store_process *p)
@@ -224,7 +224,7 @@ bool show_text(struct cmd_context *c, struct run_view *v, const struct census *c
     if (!any)
         puts("      none");
     if (raft)
-        printf("      in all, %s Raft message%s\n", text_count(raft, count, sizeof count), raft == 1 ? "" : "s");
+        printf("      in all, %s Raft message%s\n", text_count(raft, count, sizeof count), text_plural(raft));
     print_understood(v);
     print_tallies("UNHANDLED CALLS", census->unhandled, census->unhandleds, c->color);
     print_preemptions(census, c->color);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/digits.h"
 #include "util/json.h"
 #include "util/term.h"
 #include "util/text.h"
@@ -27,12 +28,10 @@ static bool is_number(sqlite3_stmt *s, int column)
 /* x'0a1b', as SQL writes it. */
 static void put_blob(struct text_table *t, const uint8_t *p, size_t length)
 {
-    char *text = xmalloc(2 * length + 4), *out = text;
-    out += sprintf(out, "x'");
-    for (size_t i = 0; i < length; i++)
-        out += sprintf(out, "%02x", p[i]);
+    char *text = xmalloc(2 * length + 4);
+    char *out = hex_write(p, length, stpcpy(text, "x'"));
     *out++ = '\'';
-    text_table_put(t, text, (size_t)(out - text), false);
+    text_table_put_bytes(t, text, (size_t)(out - text), false);
     free(text);
 }
 
@@ -44,7 +43,7 @@ static void put_real(struct text_table *t, double value)
     if (strchr(text, '.') && !strchr(text, 'e'))
         while (length > 1 && text[length - 1] == '0' && text[length - 2] != '.')
             length--;
-    text_table_put(t, text, (size_t)length, true);
+    text_table_put_bytes(t, text, (size_t)length, true);
 }
 
 static void put_cell(struct text_table *t, sqlite3_stmt *s, int column)
@@ -55,7 +54,7 @@ static void put_cell(struct text_table *t, sqlite3_stmt *s, int column)
     case SQLITE_FLOAT: put_real(t, sqlite3_column_double(s, column)); break;
     default:
         text = (const char *)sqlite3_column_text(s, column);
-        text_table_put(t, text ? text : "", (size_t)sqlite3_column_bytes(s, column), is_number(s, column));
+        text_table_put_bytes(t, text ? text : "", (size_t)sqlite3_column_bytes(s, column), is_number(s, column));
         break;
     }
 }
@@ -65,7 +64,7 @@ static bool print_table(sqlite3_stmt *s, bool color, FILE *out, struct drd_error
     int columns = sqlite3_column_count(s), step;
     struct text_table *t = text_table_create((size_t)columns, term_screen() ? CELL_MOST : 0, color, out);
     for (int i = 0; i < columns; i++)
-        text_table_put(t, sqlite3_column_name(s, i), strlen(sqlite3_column_name(s, i)), false);
+        text_table_put(t, sqlite3_column_name(s, i), false);
     while ((step = sqlite3_step(s)) == SQLITE_ROW)
         for (int i = 0; i < columns; i++)
             put_cell(t, s, i);
@@ -159,8 +158,7 @@ static void put_csv_cell(sqlite3_stmt *s, int column, FILE *out)
 {
     if (sqlite3_column_type(s, column) == SQLITE_BLOB) {
         const uint8_t *p = sqlite3_column_blob(s, column);
-        for (int i = 0; i < sqlite3_column_bytes(s, column); i++)
-            fprintf(out, "%02x", p[i]);
+        hex_print(p, (size_t)sqlite3_column_bytes(s, column), out);
         return;
     }
     const char *text = (const char *)sqlite3_column_text(s, column);

@@ -122,7 +122,7 @@ static void rows_print(struct text_table *t)
     t->cells = 0;
 }
 
-void text_table_put(struct text_table *t, const char *text, size_t length, bool is_number)
+void text_table_put_bytes(struct text_table *t, const char *text, size_t length, bool is_number)
 {
     char *shown = text_visible(text, length, t->most);
     size_t column = t->cells % t->columns, width = text_columns(shown);
@@ -133,6 +133,11 @@ void text_table_put(struct text_table *t, const char *text, size_t length, bool 
     size_t wanted = t->is_measured ? t->columns : (TEXT_TABLE_LOOKED_AT + 1) * t->columns;
     if (t->cells == wanted)
         rows_print(t);
+}
+
+void text_table_put(struct text_table *t, const char *text, bool is_number)
+{
+    text_table_put_bytes(t, text, strlen(text), is_number);
 }
 
 size_t text_table_finish(struct text_table *t)

@@ -19,7 +19,8 @@ struct text_table *text_table_create(size_t columns, size_t most, bool color, FI
  */
 void text_table_fit(struct text_table *t, size_t width);
 /* The next cell, from left to right, the headings first. `is_number`: it stands to the right. */
-void text_table_put(struct text_table *t, const char *text, size_t length, bool is_number);
+void text_table_put(struct text_table *t, const char *text, bool is_number);
+void text_table_put_bytes(struct text_table *t, const char *text, size_t length, bool is_number);
 /* Print what is left, and let go of it. How many rows there were below the headings. */
 size_t text_table_finish(struct text_table *t);
 

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "cli/manuals/manuals.h"
+#include "util/text.h"
 
 /* Words for arguments, as the table has them, and what they stand for. */
 static const struct {
@@ -18,7 +19,7 @@ static enum value meaning(const char *text)
     text += strspn(text, "[");
     size_t length = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
     for (size_t i = 0; i < sizeof meanings / sizeof *meanings; i++)
-        if (strlen(meanings[i].word) == length && !strncmp(text, meanings[i].word, length))
+        if (text_bytes_are(text, length, meanings[i].word))
             return meanings[i].value;
     return VALUE_NONE;
 }
