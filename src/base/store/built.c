@@ -1,7 +1,6 @@
 #include "store/built.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -15,6 +14,7 @@
 #include "store/refs.h"
 #include "store/store.h"
 #include "util/buffer.h"
+#include "util/file.h"
 #include "util/modified.h"
 #include "util/text.h"
 
@@ -23,7 +23,7 @@
 
 static bool directory_make(const char *path, struct drd_error *e)
 {
-    return !mkdir(path, 0700) || errno == EEXIST || error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", path);
+    return file_directory_make(path) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", path);
 }
 
 bool built_directory(char out[PATH_MAX], struct drd_error *e)
@@ -43,11 +43,8 @@ static bool program_write(const char *path, const char *data, size_t size, struc
     char part[PATH_MAX + 32];
     snprintf(part, sizeof part, "%s.part-%d", path, (int)getpid());
     const int fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0700);
-    ssize_t n = 0;
-    for (size_t done = 0; fd >= 0 && n >= 0 && done < size; done += (size_t)n)
-        n = write(fd, data + done, size - done);
-    const bool is_written = fd >= 0 && !close(fd) && n >= 0 && !rename(part, path);
-    if (is_written)
+    const bool is_written = fd >= 0 && file_write_all(fd, data, size);
+    if (fd >= 0 && !close(fd) && is_written && !rename(part, path))
         return true;
     error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", path);
     unlink(part);

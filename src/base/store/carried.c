@@ -12,6 +12,7 @@
 #include "store/objects.h"
 #include "util/file.h"
 #include "util/sha256.h"
+#include "util/text.h"
 
 #define LEVEL 1              /* of zstd: 9 takes five times as long, for 3 % */
 #define SIZE_MAX_ (64 << 20) /* bytes: a run comes from anybody */
@@ -98,7 +99,7 @@ bool carried_keep(struct store *s, const char *path, struct drd_error *e)
 {
     struct stat st;
     uint8_t digest[SHA256_SIZE];
-    const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+    const char *name = text_base_name(path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     bool is_there = fd >= 0 && !fstat(fd, &st) && st.st_size > 0;
     void *data = is_there ? mmap(NULL, (size_t)st.st_size, PROT_READ | PROT_WRITE, MAP_PRIVATE, fd, 0) : MAP_FAILED;

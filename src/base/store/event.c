@@ -1,40 +1,25 @@
 /* Names of events: "n2@4711". */
-#include <ctype.h>
-#include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "store/internal.h"
+#include "util/text.h"
 
 void event_name(const struct store_process *p, uint64_t sequence, char *out, size_t size)
 {
     snprintf(out, size, "%s@%llu", p->node ? p->node : "?", (unsigned long long)(p->event_base + sequence));
 }
 
-static bool parse_number(const char *text, uint64_t *out)
-{
-    char *end;
-    errno = 0;
-    if (!isdigit((unsigned char)*text))
-        return false;
-    *out = strtoull(text, &end, 10);
-    return !*end && !errno;
-}
-
 /* The names of a run's nodes on one line, for messages. */
 static void known_nodes(const struct store_process *list, size_t count, char *out, size_t size)
 {
-    size_t used = 0;
     out[0] = 0;
-    for (size_t i = 0; i < count && used + 1 < size; i++) {
+    for (size_t i = 0; i < count && strlen(out) + 1 < size; i++) {
         bool seen = false;
         for (size_t j = 0; j < i && !seen; j++)
             seen = !strcmp(list[i].node, list[j].node);
-        if (seen)
-            continue;
-        int n = snprintf(out + used, size - used, "%s%s", used ? ", " : "", list[i].node);
-        used += n > 0 ? (size_t)n : 0;
+        if (!seen)
+            text_appendf(out, size, "%s%s", *out ? ", " : "", list[i].node);
     }
 }
 
@@ -45,7 +30,7 @@ static bool find_in(const struct store_process *list, size_t count, const char *
     uint64_t last = 0;
     for (size_t i = 0; i < count; i++) {
         const struct store_process *p = &list[i];
-        if (strlen(p->node) != name_length || strncmp(p->node, name, name_length))
+        if (!text_bytes_are(name, name_length, p->node))
             continue;
         node_known = true;
         if (p->event_base + p->events > last)
@@ -73,7 +58,7 @@ bool event_find(struct store *s, const char *name, uint32_t *process, uint64_t *
     size_t count;
     uint64_t number;
     const char *at = strrchr(name, '@');
-    if (!at || at == name || !parse_number(at + 1, &number))
+    if (!at || at == name || !text_decimal(at + 1, &number))
         return error_set(e, DRD_EXIT_FATAL, "%s: not an event; expected NODE@NUMBER, such as n2@4711", name);
     if (!store_processes(s, &list, &count, e))
         return false;

@@ -242,8 +242,7 @@ static bool value_read(struct fault *f, const struct rest *r, struct drd_error *
 /* Behind what stands there, after a blank. False: it does not fit. */
 static bool append(char *list, size_t size, const char *word)
 {
-    const size_t used = strlen(list);
-    return (size_t)snprintf(list + used, size - used, "%s%s", used ? " " : "", word) < size - used;
+    return text_appendf(list, size, "%s%s", *list ? " " : "", word);
 }
 
 static bool name_add(struct fault *f, const char *name, struct drd_error *e)

@@ -71,7 +71,7 @@ bool file_cache_path(const char *below, bool make, char *path)
     size_t length = 0;
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         length += (size_t)snprintf(path + length, PATH_MAX - length, "%s", parts[i]);
-        if (length >= PATH_MAX || (make && mkdir(path, 0700) && errno != EEXIST))
+        if (length >= PATH_MAX || (make && !file_directory_make(path)))
             return false;
     }
     return true;

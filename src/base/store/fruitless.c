@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "store/refs.h"
+#include "util/file.h"
 #include "util/text.h"
 #include "util/textfile.h"
 
@@ -30,10 +31,8 @@ bool fruitless_check(struct drd_error *e)
     char note[PATH_MAX];
     char latest[PATH_MAX];
     char noted[NAME_MAX + 1];
-    FILE *in = note_find(note, latest) ? fopen(note, "re") : NULL;
-    const bool is_older = in && fgets(noted, sizeof noted, in) && !strcmp(noted, text_base_name(latest));
-    if (in)
-        fclose(in);
+    const bool is_older =
+        note_find(note, latest) && file_head_read(note, noted, sizeof noted) && !strcmp(noted, text_base_name(latest));
     return !is_older || error_set(e, DRD_EXIT_NOTHING,
                                   "the last search found no failure, so there is nothing to explain; for the latest "
                                   "run before it, use drd explain @");

@@ -68,9 +68,8 @@ const char *lowered_text(const struct lowered *l, char out[LOWERED_TEXT])
     for (size_t i = 0; l->result == LOWERING_DONE && i < l->settings; i++) {
         const struct lowering_setting *s = &l->setting[i];
         const char *joint = i + 1 == l->settings ? ", and" : ",";
-        const size_t used = strlen(out);
-        snprintf(out + used, LOWERED_TEXT - used, "%s %s from %s to %s", i ? joint : "DRD lowered", s->name,
-                 value_text(s, s->found, found), value_text(s, s->low, low));
+        text_appendf(out, LOWERED_TEXT, "%s %s from %s to %s", i ? joint : "DRD lowered", s->name,
+                     value_text(s, s->found, found), value_text(s, s->low, low));
     }
     return out;
 }

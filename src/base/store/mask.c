@@ -159,7 +159,7 @@ static bool is_listed(const char *variable, const char *const *names, size_t cou
 {
     const size_t length = strcspn(variable, "=");
     for (size_t i = 0; i < count; i++) {
-        if (strlen(names[i]) == length && !memcmp(names[i], variable, length))
+        if (text_bytes_are(variable, length, names[i]))
             return true;
     }
     return false;
@@ -539,9 +539,8 @@ size_t mask_missing(struct store *s, char *out, size_t size)
     *out = '\0';
     for (size_t i = 0; i < m->count; i++) {
         const char *name = m->secret[i].name;
-        const size_t used = strlen(out);
         if (is_first_of_name(m, i) && !is_confirmed(m, name, digests))
-            snprintf(out + used, size - used, "%s%s", missing++ ? ", " : "", name);
+            text_appendf(out, size, "%s%s", missing++ ? ", " : "", name);
     }
     free(digests);
     return missing;

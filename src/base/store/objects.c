@@ -13,6 +13,7 @@
 #include "store/pack.h"
 #include "store/refs.h"
 #include "util/alloc.h"
+#include "util/digits.h"
 #include "util/file.h"
 
 /* The directory for a run of the store; false if the run is not in a runs/. */
@@ -52,7 +53,7 @@ static bool make_directories(const char *objects, const char *path, struct drd_e
     char directory[PATH_MAX];
     snprintf(directory, sizeof directory, "%s", path);
     *strrchr(directory, '/') = 0;
-    if ((mkdir(objects, 0700) && errno != EEXIST) || (mkdir(directory, 0700) && errno != EEXIST))
+    if (!file_directory_make(objects) || !file_directory_make(directory))
         return error_set_errno(e, DRD_EXIT_FATAL, "cannot create %s", directory);
     refs_ignore(objects, "/[0-9a-f][0-9a-f]/\n/.gitignore\n");
     return true;
@@ -193,10 +194,7 @@ static bool hex_digest(const char *directory, const char *name, uint8_t out[SHA2
     char hex[SHA256_TEXT + 1];
     if (strlen(directory) != 2 || snprintf(hex, sizeof hex, "%s%s", directory, name) != SHA256_TEXT - 1)
         return false;
-    for (int i = 0; i < SHA256_SIZE; i++)
-        if (sscanf(hex + 2 * i, "%2hhx", &out[i]) != 1)
-            return false;
-    return true;
+    return hex_read(hex, out, SHA256_SIZE) == SHA256_SIZE;
 }
 
 static void sweep_directory(const char *objects, const char *name, const struct needed *n, uint64_t *bytes)

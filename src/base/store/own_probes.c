@@ -72,7 +72,7 @@ static bool project_find(struct own_probes *out, struct drd_error *e)
         if (is_root)
             break;
         has_left_module |= has_file(directory, "go.mod") || has_file(directory, "Cargo.toml");
-        snprintf(up + strlen(up), sizeof up - strlen(up), "../");
+        text_appendf(up, sizeof up, "../");
     }
     return true;
 }

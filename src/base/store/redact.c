@@ -1,6 +1,5 @@
 #include "store/redact.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +7,7 @@
 #include "trace/msgpack.h"
 #include "trace/numbers.h"
 #include "trace/record.h"
+#include "util/digits.h"
 
 #define PIECE (1u << 18) /* bytes of a chunk */
 
@@ -51,8 +51,8 @@ void redact_text(const struct redact_key *key, const void *content, size_t lengt
     if (!length)
         return;
     digest_of(key, content, length, digest);
-    snprintf(out, REDACT_TEXT, "~%02x%02x%02x%02x%02x%02x%02x%02x", digest[0], digest[1], digest[2], digest[3], digest[4], digest[5],
-             digest[6], digest[7]);
+    *out = '~';
+    hex_write(digest, (REDACT_TEXT - sizeof "~") / 2, out + 1);
 }
 
 uint64_t redact_number(const struct redact_key *key, uint64_t number)

@@ -23,14 +23,9 @@
 
 #define TIME_LENGTH 18 /* YYYYMMDDTHHMMSSmmm */
 #define FILE_LENGTH (TIME_LENGTH + 1 + REFS_ID + 4)
+#define ID_DIGITS "0123456789abcdef"
 #define TRIES 100
 #define DOWNLOAD_DEPTH 3 /* directories between the current one and a downloaded run */
-
-static bool is_directory(const char *path)
-{
-    struct stat st;
-    return !stat(path, &st) && S_ISDIR(st.st_mode);
-}
 
 /* Look for .drd/ in `at` and above; `at` becomes its path. */
 static bool find_upward(char at[PATH_MAX])
@@ -40,7 +35,7 @@ static bool find_upward(char at[PATH_MAX])
         if (length + sizeof "/.drd" > PATH_MAX)
             return false;
         strcpy(at + length, length == 1 ? ".drd" : "/.drd");
-        if (is_directory(at))
+        if (file_is_directory(at))
             return true;
         at[length] = '\0';
         char *slash = strrchr(at, '/');
@@ -55,7 +50,7 @@ int refs_directory(char out[PATH_MAX], struct drd_error *e)
     const char *chosen = getenv("DRD_STORE");
     if (chosen && *chosen) {
         snprintf(out, PATH_MAX, "%s", chosen);
-        return is_directory(out);
+        return file_is_directory(out);
     }
     if (!getcwd(out, PATH_MAX)) {
         error_set_errno(e, DRD_EXIT_FATAL, "cannot get the current directory");
@@ -66,9 +61,7 @@ int refs_directory(char out[PATH_MAX], struct drd_error *e)
 
 static bool make_directory(const char *path, struct drd_error *e)
 {
-    if (!mkdir(path, 0700) || errno == EEXIST)
-        return true;
-    return error_set_errno(e, DRD_EXIT_FATAL, "cannot create %s", path);
+    return file_directory_make(path) || error_set_errno(e, DRD_EXIT_FATAL, "cannot create %s", path);
 }
 
 static void ignore_write(const char *directory, const char *patterns)
@@ -128,20 +121,12 @@ static bool make_store(char out[PATH_MAX], struct drd_error *e)
     return realpath(runs, out) || error_set_errno(e, DRD_EXIT_FATAL, "cannot reach %s", runs);
 }
 
-static bool all_hex(const char *p, size_t length)
-{
-    for (size_t i = 0; i < length; i++)
-        if (!isxdigit((unsigned char)p[i]) || isupper((unsigned char)p[i]))
-            return false;
-    return true;
-}
-
 /* The id inside a file name of ours, NULL if it is none. */
 static const char *file_id(const char *name)
 {
     if (strlen(name) != FILE_LENGTH || name[8] != 'T' || name[TIME_LENGTH] != '-' || strcmp(name + FILE_LENGTH - 4, ".drd"))
         return NULL;
-    return all_hex(name + TIME_LENGTH + 1, REFS_ID) ? name + TIME_LENGTH + 1 : NULL;
+    return strspn(name + TIME_LENGTH + 1, ID_DIGITS) == REFS_ID ? name + TIME_LENGTH + 1 : NULL;
 }
 
 static int later_first(const void *a, const void *b)
@@ -378,7 +363,7 @@ bool refs_resolve(const char *reference, char path[PATH_MAX], struct drd_error *
         return passed_resolve(path, e);
     size_t length = strlen(reference);
     long back = steps_back(reference);
-    bool hex = length && length <= REFS_ID && all_hex(reference, length);
+    bool hex = length && length <= REFS_ID && strspn(reference, ID_DIGITS) == length;
     if (back < 0 && (!hex || !access(reference, F_OK))) {
         if (*reference == '@')
             return error_set(e, DRD_EXIT_FATAL, "no such run: %s (the latest is @, the one before @~1)", reference);
@@ -408,9 +393,8 @@ static const char *at_number(const char *text)
 static bool is_file(const char *text, const char *end)
 {
     char path[PATH_MAX];
-    struct stat st;
     snprintf(path, sizeof path, "%.*s", (int)(end - text), text);
-    return !stat(path, &st) && S_ISREG(st.st_mode);
+    return file_is_regular(path);
 }
 
 /* The name of a node may have a slash, "raft.test#1/0", but no '@'. */

@@ -3,6 +3,8 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "util/digits.h"
+
 /* Finds an item of an array of the record. It ends before `*end`. */
 static const uint8_t *item_find(const struct trace_event *start, const char *key, size_t index, const uint8_t **end)
 {
@@ -33,9 +35,7 @@ bool started_file_read(const struct trace_event *start, size_t index, struct sta
         return false;
 
     snprintf(out->path, sizeof out->path, "%.*s", (int)path.length, path.length ? (const char *)path.data : "");
-    *out->build_id = '\0';
-    for (size_t i = 0; i < id.length; i++)
-        snprintf(out->build_id + 2 * i, 3, "%02x", id.data[i]);
+    hex_write(id.data, id.length, out->build_id);
     at = item_find(start, "stamps", index, &end);
     out->stamp = at && unpack_next(at, end, &stamp) && stamp.type == UNPACK_INT ? (uint64_t)stamp.value : 0;
     return true;

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/file.h"
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+"
 
@@ -97,7 +97,7 @@ bool tags_set(const char *name, const char *path, bool force, struct drd_error *
     const char *run = store_file(path, resolved, e);
     if (!run || !tag_path("", folder, e) || !tag_path(name, file, e))
         return false;
-    if (mkdir(folder, 0700) && errno != EEXIST)
+    if (!file_directory_make(folder))
         return error_set_errno(e, DRD_EXIT_FATAL, "cannot create %s", folder);
     if (!force && access(file, F_OK) == 0)
         return error_set(e, DRD_EXIT_FATAL, "the tag '%s' already exists; --force moves it", name);
