@@ -14,6 +14,7 @@
 #include <zlib.h>
 
 #include "util/consulted.h"
+#include "util/digits.h"
 #include "util/text.h"
 
 bool build_id_read(const char *path, struct build_id *out, struct drd_error *e)
@@ -127,6 +128,6 @@ void build_id_text(const struct build_id *id, char *out, size_t size)
 {
     if (!id->length)
         snprintf(out, size, "none");
-    for (size_t i = 0; i < id->length && 2 * i + 3 <= size; i++)
-        snprintf(out + 2 * i, 3, "%02x", id->byte[i]);
+    else
+        hex_write(id->byte, 2 * id->length < size ? id->length : (size - 1) / 2, out);
 }

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,6 +15,7 @@
 #include "trace/instruction.h"
 #include "trace/slow.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/text.h"
 
 #define SAMPLE_MOST 400000 /* Without `lines all`, a seed's holds use a fixed sample of a larger program's lines. */
@@ -280,12 +280,9 @@ static int cache_copy(const char *key, int output)
     const int cached = file_cache_open(key);
     if (cached < 0)
         return 0;
-    ssize_t copied;
-    do
-        copied = sendfile(output, cached, NULL, INT32_MAX);
-    while (copied > 0);
+    const bool is_copied = file_copy(cached, output);
     close(cached);
-    return copied ? -1 : 1;
+    return is_copied ? 1 : -1;
 }
 
 bool hold_lines_write(const char *path, bool has_paths, int output)

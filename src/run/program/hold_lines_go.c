@@ -11,6 +11,7 @@
 #include "trace/instruction.h"
 #include "trace/visit_log.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define REGISTERS_SAVED (16 * 8) /* bytes of a sleeping goroutine's frame */
 #define FRAME_MOST 192
@@ -153,12 +154,9 @@ static void releases_move(struct listing *l, size_t first)
 /* Returns the key of the test that a function is, or is a function literal of; 0 for other functions. */
 static uint32_t test_key(const char *name, const char *file, bool *is_literal)
 {
-    const size_t length = strlen(file);
     const char *slash = strrchr(name, '/');
     const char *own = strchr(slash ? slash : name, '.');
-    if (length < strlen("_test.go") || strcmp(file + length - strlen("_test.go"), "_test.go") != 0)
-        return 0;
-    if (!own || strncmp(own, ".Test", strlen(".Test")) != 0)
+    if (!text_ends(file, "_test.go") || !own || !text_starts(own, ".Test"))
         return 0;
 
     char test[256];

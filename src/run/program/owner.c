@@ -259,9 +259,7 @@ static enum code_owner go_owner(const struct go_program *go, const char *path, c
 /* "std::fs::File::open", "<std::fs::File as std::io::Write>::write", "<&mut core::str::Chars as ...>::next" */
 static bool is_of_crates(const char *crates, const char *function)
 {
-    function += strspn(function, "<&*[( ");
-    if (text_starts(function, "mut "))
-        function += strlen("mut ");
+    function = text_without(function + strspn(function, "<&*[( "), "mut ");
     return word_find(crates, function, ":") != 0;
 }
 

@@ -35,9 +35,9 @@ void containers_started(struct missing_list *l, char *const *word)
     static const char *const clients[] = {"docker", "podman", "nerdctl", "docker-compose", "podman-compose", NULL};
     static const char *const groups[] = {"container", "compose", NULL};
     static const char *const starts[] = {"run", "start", "restart", "up", NULL};
-    const char *slash = *word ? strrchr(*word, '/') : NULL, *client = slash ? slash + 1 : *word;
+    const char *client = text_base_name(*word);
     char name[MISSING_NAME];
-    if (!client || !text_is_any(client, clients))
+    if (!text_is_any(client, clients))
         return;
     bool may_be_value = false; /* "-H ADDRESS" */
     for (word++; *word; word++) {

@@ -11,6 +11,7 @@
 #include "store/live.h"
 #include "store/mask.h"
 #include "util/alloc.h"
+#include "util/digits.h"
 #include "util/monotonic.h"
 #include "util/units.h"
 
@@ -62,8 +63,7 @@ static void draft_note(struct lanes *l, uint32_t process, FILE *out)
     if (size)
         fprintf(out, " :%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu32 " ", state->clock, state->stamp, state->time,
                 state->thread);
-    for (size_t i = 0; i < size; i++)
-        fprintf(out, "%02x", l->buffer[i]);
+    hex_print(l->buffer, size, out);
 }
 
 /* "WALL TIME PROCESSES", and "NUMBER EVENTS BYTES" for each process that has not ended. If the process is in a call,
@@ -99,13 +99,11 @@ enum cut_result cut_make(struct lanes *l, bool insists, struct drd_error *e)
     for (int i = 0; !is_calm && i < LOOKS_MOST; i++)
         is_calm = heads_look(l, head, monotonic_ns());
     const uint64_t time = monotonic_ns();
-    struct timespec wall;
-    clock_gettime(CLOCK_REALTIME, &wall);
+    const int64_t wall_ms = (int64_t)(clock_ns(CLOCK_REALTIME) / MILLISECOND);
 
     enum cut_result result = CUT_LATER;
     if (is_calm || insists) {
-        const bool ok = lanes_drain_to(l, head, e) &&
-                        cut_note(l, wall.tv_sec * 1000 + wall.tv_nsec / 1000000, time, e) &&
+        const bool ok = lanes_drain_to(l, head, e) && cut_note(l, wall_ms, time, e) &&
                         (!l->missing.count || missing_write(l->store, &l->missing, e));
         result = ok ? CUT_MADE : CUT_FAILED;
     }
@@ -169,8 +167,7 @@ static bool draft_append(struct store *s, const long long line[3], char **at, st
 
     const size_t size = strspn(*at, "0123456789abcdef") / 2;
     uint8_t *record = xmalloc(size + 1);
-    for (size_t i = 0; i < size; i++, *at += 2)
-        record[i] = (uint8_t)strtoul((char[]){(*at)[0], (*at)[1], '\0'}, NULL, 16);
+    *at += 2 * hex_read(*at, record, size);
 
     struct trace_state after = state;
     struct trace_event event;

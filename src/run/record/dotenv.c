@@ -3,10 +3,10 @@
 #include "record/procfile.h"
 
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/text.h"
 #include "util/textfile.h"
 
@@ -235,9 +235,8 @@ static void overrides_report(char *const *before, const char *path, void (*warn)
 bool dotenv_export(const char *directory, void (*warn)(const char *text), struct drd_error *e)
 {
     char path[PATH_MAX];
-    struct stat st;
     snprintf(path, sizeof path, "%.4000s/.env", directory);
-    if (stat(path, &st) || !S_ISREG(st.st_mode)) /* Python's virtual environments have this name too. */
+    if (!file_is_regular(path)) /* Python's virtual environments have this name too. */
         return true;
 
     char *text = textfile_read(path, DRD_EXIT_FATAL, e);

@@ -14,6 +14,8 @@
 #include "store/pack.h"
 #include "store/started_file.h"
 #include "trace/handed.h"
+#include "util/digits.h"
+#include "util/monotonic.h"
 #include "util/text.h"
 #include "util/unix_socket.h"
 
@@ -37,8 +39,7 @@ static bool read_words(const uint8_t *words, size_t length, struct executed *out
     const size_t path = 1 + id + sizeof out->stamp;
     if (length <= path || id > SPOOL_BUILD_ID)
         return false;
-    for (size_t i = 0; i < id; i++)
-        snprintf(out->build_id + 2 * i, 3, "%02x", words[1 + i]);
+    hex_write(words + 1, id, out->build_id);
     memcpy(&out->stamp, words + 1 + id, sizeof out->stamp);
     out->is_stamped = !id;
     out->path = strndup((const char *)words + path, length - path);
@@ -62,8 +63,7 @@ static void hold(struct executed_list *l, struct executed one)
 /* What recorded the run travels in another way: store/carried.h. */
 static bool is_own(const char *path)
 {
-    const char *slash = strrchr(path, '/');
-    return slash && (!strcmp(slash, "/libdrd_shim.so") || !strcmp(slash, "/drd_loader"));
+    return text_ends(path, "/libdrd_shim.so") || text_ends(path, "/drd_loader");
 }
 
 /* Unless it is held already, or has changed since the run began: then this may be another build. */
@@ -78,8 +78,7 @@ static void hold_path(struct executed_list *l, const struct started_file *file, 
     one.path = strdup(file->path);
     if (one.path && !is_own(one.path) && !is_held(l, &one))
         one.fd = open(one.path, O_RDONLY | O_CLOEXEC);
-    bool is_good = one.fd >= 0 && !fstat(one.fd, &st) &&
-                   (uint64_t)st.st_ctim.tv_sec * 1000000000u + (uint64_t)st.st_ctim.tv_nsec < began;
+    bool is_good = one.fd >= 0 && !fstat(one.fd, &st) && timespec_ns(st.st_ctim) < began;
     if (is_good) {
         one.stamp = one.stamp ?: handed_stamp(&st);
         hold(l, one);
@@ -116,8 +115,7 @@ void executed_image(struct executed_list *l, const struct trace_event *image, ui
     if (!name->data || name->length >= sizeof file.path || id->length > SPOOL_BUILD_ID)
         return;
     memcpy(file.path, name->data, name->length);
-    for (size_t i = 0; i < id->length; i++)
-        snprintf(file.build_id + 2 * i, 3, "%02x", id->data[i]);
+    hex_write(id->data, id->length, file.build_id);
     if (image->fields > TRACE_IMAGE_FIELDS)
         file.stamp = (uint64_t)image->field[TRACE_IMAGE_FIELDS];
     /* Only the first piece of a library has its build-id or its stamp. A data file has neither. */

@@ -11,6 +11,7 @@
 #include "store/fault.h"
 #include "trace/msgpack.h"
 #include "util/monotonic.h"
+#include "util/text.h"
 
 /* ---- the recorder's own stream ---- */
 
@@ -56,9 +57,8 @@ bool faults_note(struct faults *f, int count, char **word, uint64_t at, struct d
 {
     uint8_t record[2048], *p = record;
     char names[1024] = "";
-    size_t used = 0;
-    for (int i = 1; i < count && used < sizeof names; i++)
-        used += (size_t)snprintf(names + used, sizeof names - used, "%s%s", i > 1 ? " " : "", word[i]);
+    for (int i = 1; i < count; i++)
+        text_appendf(names, sizeof names, "%s%s", i > 1 ? " " : "", word[i]);
     if (!start_stream(f, at, e))
         return false;
     uint64_t time = at ? at : clock_ns(CLOCK_MONOTONIC);
@@ -74,9 +74,8 @@ bool faults_note(struct faults *f, int count, char **word, uint64_t at, struct d
 static bool unknown_node(const struct spool *s, const char *name, struct drd_error *e)
 {
     char known[300] = "";
-    size_t used = 0;
-    for (uint32_t i = 1; i < spool_node_count(s) && used < sizeof known; i++)
-        used += (size_t)snprintf(known + used, sizeof known - used, "%s%.*s", i > 1 ? ", " : "", SPOOL_NAME, s->run->node[i]);
+    for (uint32_t i = 1; i < spool_node_count(s); i++)
+        text_appendf(known, sizeof known, "%s%.*s", i > 1 ? ", " : "", SPOOL_NAME, s->run->node[i]);
     return error_set(e, DRD_EXIT_FATAL, "no node %.64s; %s%s", name,
                      *known ? "the nodes are " : "no process has a DRD_NODE yet", known);
 }

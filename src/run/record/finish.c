@@ -12,6 +12,8 @@
 #include "record/identity.h"
 #include "store/mask.h"
 #include "util/monotonic.h"
+#include "util/text.h"
+#include "util/units.h"
 
 bool finish_fact_time_at(struct store *s, const char *key, int64_t ms, struct drd_error *e)
 {
@@ -26,9 +28,7 @@ bool finish_fact_time_at(struct store *s, const char *key, int64_t ms, struct dr
 
 bool finish_fact_time(struct store *s, const char *key, struct drd_error *e)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return finish_fact_time_at(s, key, now.tv_sec * 1000 + now.tv_nsec / 1000000, e);
+    return finish_fact_time_at(s, key, (int64_t)(clock_ns(CLOCK_REALTIME) / MILLISECOND), e);
 }
 
 static void miss(struct lanes *l, uint32_t process, enum spool_reason reason)
@@ -160,12 +160,11 @@ static void summarize(const struct lanes *l, struct run_summary *out)
 static bool put_missing(struct lanes *l, struct drd_error *e)
 {
     char all[1024] = "", text[512];
-    size_t used = 0;
-    for (size_t i = 0; i < l->missing.count && used < sizeof all; i++) {
+    for (size_t i = 0; i < l->missing.count; i++) {
         missing_text(&l->missing.item[i], text, sizeof text);
-        used += (size_t)snprintf(all + used, sizeof all - used, "%s%s", used ? "\n" : "", text);
+        text_appendf(all, sizeof all, "%s%s", *all ? "\n" : "", text);
     }
-    return missing_write(l->store, &l->missing, e) && (!used || store_fact_set(l->store, "unrecorded", all, e));
+    return missing_write(l->store, &l->missing, e) && (!*all || store_fact_set(l->store, "unrecorded", all, e));
 }
 
 static bool close_facts(struct lanes *l, struct run_summary *out, struct drd_error *e)
@@ -225,9 +224,7 @@ static void put_unwritten(struct lanes *l)
         row.complete = false;
         store_process_put(l->store, &row, NULL);
     }
-    for (size_t i = 0; i < count; i++)
-        store_process_fini(&list[i]);
-    free(list);
+    store_processes_free(list, count);
 }
 
 /* Without space for a journal: changes in place, to a value that is no longer than the one before. */

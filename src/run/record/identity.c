@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "util/file.h"
 #include "util/monotonic.h"
 #include "util/units.h"
 
@@ -19,12 +20,7 @@ static bool read_file(pid_t pid, const char *name, char *out, size_t size)
 {
     char path[64];
     snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
-    FILE *f = fopen(path, "re");
-    size_t n = f ? fread(out, 1, size - 1, f) : 0;
-    if (f)
-        fclose(f);
-    out[n] = 0;
-    return n > 0;
+    return file_head_read(path, out, size) > 0;
 }
 
 uint64_t identity_began(pid_t pid)
@@ -66,7 +62,7 @@ bool identity_is_traced(pid_t pid)
     return line && atol(line + strlen(label)) != 0;
 }
 
-static uint64_t namespace_of(const char *process)
+uint64_t identity_namespace(const char *process)
 {
     char path[300];
     struct stat st;
@@ -96,7 +92,8 @@ static pid_t find_in_namespace(const struct spool_process *slot)
     pid_t found = 0;
     while (processes && !found && (entry = readdir(processes))) {
         pid_t pid = atoi(entry->d_name);
-        if (pid > 0 && innermost_number(pid) == (pid_t)slot->pid && namespace_of(entry->d_name) == slot->pid_namespace)
+        if (pid > 0 && innermost_number(pid) == (pid_t)slot->pid &&
+            identity_namespace(entry->d_name) == slot->pid_namespace)
             found = pid;
     }
     if (processes)
@@ -120,7 +117,7 @@ pid_t identity_find(const struct spool_process *slot)
 {
     static uint64_t own;
     if (!own)
-        own = namespace_of("self");
+        own = identity_namespace("self");
     if (!slot->pid || !slot->pid_namespace)
         return 0;
     pid_t pid = slot->pid_namespace == own ? (pid_t)slot->pid : find_in_namespace(slot);

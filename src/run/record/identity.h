@@ -8,6 +8,8 @@
 
 #include "trace/spool.h"
 
+/* The PID namespace of /proc/PROCESS, as a slot has it; 0 if it is not known. */
+uint64_t identity_namespace(const char *process);
 /* Its number here; 0: it is gone, or it cannot be told from others. */
 pid_t identity_find(const struct spool_process *slot);
 /* A descriptor of it, -1 where there is none (also where the kernel has no pidfd_open(2), or no descriptor is left). */

@@ -5,16 +5,7 @@
 #include <unistd.h>
 
 #include "trace/spool.h"
-
-/* The loader that started this program answers: loader/calls.c. */
-static bool read_link(char path[PATH_MAX])
-{
-    ssize_t length = readlink(SPOOL_LINK, path, PATH_MAX - 1);
-    if (length <= 0)
-        return false;
-    path[length] = 0;
-    return true;
-}
+#include "util/file.h"
 
 /* In a simulated world. */
 static bool is_in_world(char path[PATH_MAX])
@@ -33,7 +24,8 @@ static bool take_variable(const char *name, char path[PATH_MAX])
 
 bool inside_spool(char path[PATH_MAX])
 {
-    return take_variable(SPOOL_ENV_DIR, path) || read_link(path) || is_in_world(path);
+    /* The loader that started this program answers for the link: loader/calls.c. */
+    return take_variable(SPOOL_ENV_DIR, path) || file_link_read(SPOOL_LINK, path, PATH_MAX) || is_in_world(path);
 }
 
 bool inside_control(char path[PATH_MAX])

@@ -14,6 +14,8 @@
 #include <unistd.h>
 
 #include "util/error.h"
+#include "util/monotonic.h"
+#include "util/units.h"
 
 #define LEAST (256 << 10) /* bytes: of a run that holds nothing, with its journal */
 #define STOP_TIME 5000    /* ms from SIGTERM to SIGKILL */
@@ -74,9 +76,7 @@ static void become(char *const *command)
 
 static int64_t clock_ms(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return (int64_t)(monotonic_ns() / MILLISECOND);
 }
 
 /* Until the child has ended, or so many ms are over. */

@@ -43,6 +43,7 @@
 #include "trace/mailbox.h"
 #include "store/origin.h"
 #include "store/carried.h"
+#include "util/file.h"
 #include "util/installed.h"
 #include "util/text.h"
 #include "util/units.h"
@@ -574,11 +575,8 @@ static bool jvm_dumps_on_quit(const char *exe, int pid)
 
     bool has_handler = false;
     for (size_t i = 0; i < threads.gl_pathc && !has_handler; i++) {
-        char name[32] = "";
-        const int fd = open(threads.gl_pathv[i], O_RDONLY | O_CLOEXEC);
-        has_handler = fd >= 0 && read(fd, name, sizeof name - 1) > 0 && !strcmp(name, "Signal Dispatch\n");
-        if (fd >= 0)
-            close(fd);
+        char name[32];
+        has_handler = file_head_read(threads.gl_pathv[i], name, sizeof name) && !strcmp(name, "Signal Dispatch\n");
     }
     globfree(&threads);
     return has_handler;

@@ -1,8 +1,11 @@
 #include "record/spool.h"
+#include "record/identity.h"
 #include "record/sweep.h"
 #include "store/cpu.h"
 #include "trace/slow.h"
 #include "util/file.h"
+#include "util/monotonic.h"
+#include "util/text.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -114,9 +117,7 @@ bool spool_create(struct spool *s, const char *run_file, struct drd_error *e)
     s->run->next_process = 1;
     s->run->node_count = 1;
     s->run->recorder_pid = (uint32_t)getpid();
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    s->run->began = (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
+    s->run->began = clock_ns(CLOCK_REALTIME);
     snprintf(s->run->run_file, sizeof s->run->run_file, "%s", run_file);
     snprintf(s->run->overflow, sizeof s->run->overflow, "%.*s-spool", (int)sizeof s->run->overflow - 8, run_file);
     cpu_table_read(&s->run->cpuid);
@@ -262,20 +263,16 @@ static uint32_t claim_process(struct spool *s)
 
 void spool_miss(struct spool *s, pid_t pid, const char *program, const char *node, enum spool_reason reason)
 {
-    struct stat own;
-    struct timespec now;
-    const char *slash = strrchr(program, '/');
     uint32_t number = claim_process(s);
     if (!number)
         return;
     struct spool_process *slot = spool_slot(s, number);
-    clock_gettime(CLOCK_MONOTONIC, &now);
     slot->pid = (uint32_t)pid;
-    slot->pid_namespace = stat("/proc/self/ns/pid", &own) ? 0 : own.st_ino;
-    slot->start = slot->reported = (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
+    slot->pid_namespace = identity_namespace("self");
+    slot->start = slot->reported = monotonic_ns();
     slot->node = node && *node ? claim_node(s, node) : 0;
     slot->reason = reason;
-    snprintf(slot->name, sizeof slot->name, "%.*s", SPOOL_NAME - 1, slash ? slash + 1 : program);
+    snprintf(slot->name, sizeof slot->name, "%.*s", SPOOL_NAME - 1, text_base_name(program));
     __atomic_store_n(&slot->state, SPOOL_UNRECORDED, __ATOMIC_RELEASE);
 }
 

@@ -13,7 +13,9 @@
 
 #include "record/identity.h"
 #include "record/launch.h"
+#include "util/file.h"
 #include "util/monotonic.h"
+#include "util/text.h"
 
 #define LOOK_EVERY 20000000ull    /* ns */
 #define REPORT_TIME 1000000000ull /* in which a program that can be recorded has reported */
@@ -66,17 +68,12 @@ static char *environment_of(pid_t pid, const char *name)
     char path[64], *found = NULL;
     size_t length = strlen(name);
     snprintf(path, sizeof path, "/proc/%d/environ", (int)pid);
-    FILE *f = fopen(path, "re");
-    char *text = f ? malloc(ENVIRONMENT_MOST + 1) : NULL;
-    size_t size = text ? fread(text, 1, ENVIRONMENT_MOST, f) : 0;
-    if (text)
-        text[size] = 0;
+    char *text = malloc(ENVIRONMENT_MOST + 1);
+    size_t size = text ? file_head_read(path, text, ENVIRONMENT_MOST + 1) : 0;
     for (const char *at = text; at && at < text + size && !found; at += strlen(at) + 1)
         if (!strncmp(at, name, length) && at[length] == '=')
             found = strdup(at + length + 1);
     free(text);
-    if (f)
-        fclose(f);
     return found;
 }
 
@@ -153,11 +150,9 @@ static bool judge(struct stranger *one, const struct spool *spool, struct missin
 {
     char link[64], path[PATH_MAX];
     snprintf(link, sizeof link, "/proc/%d/exe", (int)one->pid);
-    ssize_t length = readlink(link, path, sizeof path - 1);
-    if (length <= 0)
+    if (!file_link_read(link, path, sizeof path))
         return true;
-    path[length] = 0;
-    const char *slash = strrchr(path, '/'), *program = slash ? slash + 1 : path;
+    const char *program = text_base_name(path);
     enum spool_reason reason = launch_refuses(link);
     enum spool_state state = state_of(spool, one->pid);
     if (state == SPOOL_EXPECTED || state == SPOOL_UNRECORDED) /* whoever executed it has told of it */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "util/monotonic.h"
+#include "util/text.h"
 #include "util/units.h"
 
 /* A plain replay takes at most as long as its recording, and about 4 s per million events of etcd. A question may take
@@ -40,10 +41,7 @@ bool allowance_is_overdue(void)
 uint64_t allowance_used_by(pid_t pid)
 {
     clockid_t clock;
-    struct timespec time = {0};
-    if (pid > 0 && !clock_getcpuclockid(pid, &clock))
-        clock_gettime(clock, &time);
-    return (uint64_t)time.tv_sec * 1000000000u + (uint64_t)time.tv_nsec;
+    return pid > 0 && !clock_getcpuclockid(pid, &clock) ? clock_ns(clock) : 0;
 }
 
 static uint64_t used_by_ended_children(void)
@@ -93,9 +91,8 @@ struct allowance allowance_begin(const char *question, const struct store_proces
 
 static void cut_note(const struct allowance *a)
 {
-    const size_t used = strlen(cuts.questions);
     if (!strstr(cuts.questions, a->question))
-        snprintf(cuts.questions + used, sizeof cuts.questions - used, "%s%s", used ? ", " : "", a->question);
+        text_appendf(cuts.questions, sizeof cuts.questions, "%s%s", *cuts.questions ? ", " : "", a->question);
     cuts.limit = a->limit;
 }
 

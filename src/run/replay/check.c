@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -18,6 +17,7 @@
 #include "store/origin.h"
 #include "store/pack.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/text.h"
 
 void session_notice(struct replay *r, const char *line)
@@ -26,21 +26,15 @@ void session_notice(struct replay *r, const char *line)
         r->options.notice(r->options.context, line);
 }
 
-static bool copy(int from, int fd)
-{
-    bool ok = from >= 0;
-    for (ssize_t n = 1; ok && n > 0; ok = n >= 0)
-        n = sendfile(fd, from, NULL, 1u << 30);
-    if (from >= 0)
-        close(from);
-    return ok;
-}
-
 /* From the run, or from the files that were kept for all runs. */
 static bool extract(const struct replay *r, const struct manifest *m, const struct build_id *build, int fd)
 {
     const int packed = recorded_file_unpack(r->store, m->program, build);
-    return copy(packed >= 0 ? packed : recorded_file_open(r->store, m->program, build), fd);
+    const int from = packed >= 0 ? packed : recorded_file_open(r->store, m->program, build);
+    const bool is_copied = file_copy(from, fd);
+    if (from >= 0)
+        close(from);
+    return is_copied;
 }
 
 /* A pack has the libraries as well, and is laid out whole (session_pack). */

@@ -1,6 +1,5 @@
 /* From what the shim wrote and how the process ended to an outcome. */
 #include <stdio.h>
-#include <string.h>
 #include <sys/wait.h>
 
 #include "replay/session.h"
@@ -39,16 +38,6 @@ static enum replay_outcome outcome(const struct store_process *p, const struct r
     return died_as_recorded(p, file, wait_status) ? REPLAY_IDENTICAL : REPLAY_DIED;
 }
 
-/* Strings in the shared header may have been left without an end by a process that went wild. */
-static void text_copy(char *out, size_t size, const char *in, size_t in_size)
-{
-    size_t n = strnlen(in, in_size);
-    if (n >= size)
-        n = size - 1;
-    memcpy(out, in, n);
-    out[n] = 0;
-}
-
 void replay_judge(struct replay_result *out, const struct store_process *p, const struct replay_file *file,
                   int wait_status, bool hung)
 {
@@ -57,9 +46,10 @@ void replay_judge(struct replay_result *out, const struct store_process *p, cons
         .call = file->call, .expected_call = file->expected_call, .argument = file->argument, .offset = file->offset,
         .wait_status = wait_status, .inexact_preemptions = file->inexact_preemptions,
     };
-    text_copy(out->what, sizeof out->what, file->what, sizeof file->what);
-    text_copy(out->expected, sizeof out->expected, file->expected, sizeof file->expected);
-    text_copy(out->got, sizeof out->got, file->got, sizeof file->got);
+    /* Strings in the shared header may have been left without an end by a process that went wild. */
+    snprintf(out->what, sizeof out->what, "%.*s", (int)sizeof file->what, file->what);
+    snprintf(out->expected, sizeof out->expected, "%.*s", (int)sizeof file->expected, file->expected);
+    snprintf(out->got, sizeof out->got, "%.*s", (int)sizeof file->got, file->got);
     if (out->outcome == REPLAY_IMPOSSIBLE && !out->what[0])
         snprintf(out->what, sizeof out->what, "the program ended before DRD could start its replay");
 }

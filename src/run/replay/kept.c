@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "replay/stack.h"
+#include "util/digits.h"
 
 #define TABLE "CREATE TABLE IF NOT EXISTS frame(process INTEGER NOT NULL, sequence INTEGER NOT NULL, depth INTEGER NOT NULL," \
     " function TEXT NOT NULL, file TEXT NOT NULL, line INTEGER NOT NULL, object TEXT NOT NULL, offset INTEGER NOT NULL," \
@@ -46,9 +47,7 @@ static bool has_symbols_now(const char *id)
 {
     struct build_id build = { 0 };
     char path[4096];
-    unsigned byte;
-    for (; build.length < BUILD_ID_MAX && sscanf(id + 2 * build.length, "%2x", &byte) == 1; build.length++)
-        build.byte[build.length] = (uint8_t)byte;
+    build.length = hex_read(id, build.byte, BUILD_ID_MAX);
     return build_id_debug_file(&build, path, sizeof path);
 }
 

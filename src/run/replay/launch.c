@@ -22,6 +22,7 @@
 #include "trace/mailbox.h"
 #include "trace/spool.h"
 #include "util/alloc.h"
+#include "util/file.h"
 
 #define SCRIPT_DEPTH 5          /* as the kernel's limit of interpreters that are scripts themselves */
 #define SHIM_FD (REPLAY_FD + 3)
@@ -37,12 +38,8 @@ struct launch_failure {
  * first of them. */
 static int script_words(const char *path, char *interpreter, size_t size)
 {
-    char line[256] = "";
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd < 0 ? -1 : read(fd, line, sizeof line - 1);
-    if (fd >= 0)
-        close(fd);
-    if (n < 3 || memcmp(line, "#!", 2))
+    char line[256];
+    if (file_head_read(path, line, sizeof line) < 3 || memcmp(line, "#!", 2))
         return 0;
     line[strcspn(line, "\n")] = 0;
     char *word = line + 2 + strspn(line + 2, " \t");

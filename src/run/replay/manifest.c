@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
-#include <unistd.h>
 
 #include "replay/missing.h"
 #include "store/cpu.h"
 #include "trace/record.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/mp.h"
 #include "util/text.h"
 
@@ -299,11 +299,8 @@ bool manifest_check_machine(const struct manifest *m, struct drd_error *e)
 static bool own_auxv(uint64_t type, uint64_t *value)
 {
     uint8_t bytes[4096];
-    int fd = open("/proc/self/auxv", O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd < 0 ? -1 : read(fd, bytes, sizeof bytes);
-    if (fd >= 0)
-        close(fd);
-    const struct manifest own = { .auxv = bytes, .auxv_length = n > 0 ? (size_t)n : 0 };
+    const size_t length = file_head_read("/proc/self/auxv", (char *)bytes, sizeof bytes);
+    const struct manifest own = { .auxv = bytes, .auxv_length = length };
     return manifest_auxv(&own, type, value);
 }
 

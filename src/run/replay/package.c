@@ -11,6 +11,7 @@
 
 #include "replay/stack.h"
 #include "util/file.h"
+#include "util/text.h"
 
 #define LISTS "/var/lib/dpkg/info/"
 #define OBJECTS_NAMED 3 /* in a note */
@@ -66,7 +67,6 @@ static void debug_package(const char *package, char *out, size_t size)
 static void note_add(struct stack *s, const struct stack_object *o, bool first)
 {
     char package[128] = "", debug[128], id[2 * BUILD_ID_MAX + 1] = "";
-    size_t used = strlen(s->note);
     const char *name = strrchr(o->path, '/') + 1;
     if (o->id.length)
         build_id_text(&o->id, id, sizeof id);
@@ -80,7 +80,7 @@ static void note_add(struct stack *s, const struct stack_object *o, bool first)
         snprintf(s->note, sizeof s->note, "no debug symbols for %.40s: %s%.100s%s%.40s", name,
                  *package ? "install " : "", debug, *id ? "; build-id " : "", id);
     else
-        snprintf(s->note + used, sizeof s->note - used, "; %.30s: %.50s", name, debug);
+        text_appendf(s->note, sizeof s->note, "; %.30s: %.50s", name, debug);
 }
 
 static bool is_libc(const char *object)

@@ -20,13 +20,6 @@ bool recorded_by_is_own(const char *path)
     return !strcmp(text_base_name(path), "drd_loader") || !strcmp(text_base_name(path), "libdrd_shim.so");
 }
 
-void recorded_by_anything(struct manifest *m)
-{
-    for (size_t i = 0; i < m->objects; i++)
-        if (recorded_by_is_own(m->object[i].path))
-            m->object[i].id.length = 0;
-}
-
 static bool is_packed(struct store *s, const char *path)
 {
     struct pack_file *list = NULL;

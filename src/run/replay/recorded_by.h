@@ -11,9 +11,6 @@ bool recorded_by_is_own(const char *path);
 /* Sets m->shim and m->loader; what the run carries is laid out in the stage. */
 bool recorded_by_find(struct manifest *m, struct store *s, const struct stage *stage, struct drd_error *e);
 
-/* For who asks only whether a run can replay here: what recorded it is found, whatever became of its file. */
-void recorded_by_anything(struct manifest *m);
-
 /* In the simulated world `drd fault` is a process like any other, and an upgrade takes its program away. True: this is
  * one of those. Replays and packs do without it: what it has told the others stands in their streams. */
 bool recorded_by_lost_command(struct store *s, const struct store_process *p);

@@ -1,7 +1,6 @@
 #include "replay/replay.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -263,16 +262,10 @@ static void add_loader_message(const struct replay *r, size_t i)
     char path[sizeof r->stage.path + 32], line[160];
     struct replay_result *result = &r->result[i];
     stage_file(&r->stage, r->process[i].number, ".err", path, sizeof path);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd < 0 ? -1 : read(fd, line, sizeof line - 1);
-    if (fd >= 0)
-        close(fd);
-    if (n <= 0)
+    if (!file_head_read(path, line, sizeof line))
         return;
-    line[n] = 0;
     line[strcspn(line, "\n")] = 0;
-    size_t used = strlen(result->what);
-    snprintf(result->what + used, sizeof result->what - used, ": %s", line);
+    text_appendf(result->what, sizeof result->what, ": %s", line);
 }
 
 /* Processes that ran at the same time wrote to the same memory: shim/common.c. */

@@ -8,13 +8,13 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "store/hosts.h"
 #include "store/pack.h"
+#include "util/file.h"
 #include "util/namespaces.h"
 
 /* ---- laying it out ---- */
@@ -72,10 +72,9 @@ void root_bring(const struct root *root, const char *path, int from)
     char to[2 * PATH_MAX];
     snprintf(to, sizeof to, "%s%s", root->path, path);
     int fd = from >= 0 && pack_path_good(path) && make_above(root->path, to) ? open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0755) : -1;
-    while (fd >= 0 && sendfile(fd, from, NULL, 1u << 30) > 0)
-        ;
     if (fd >= 0) {
         struct drd_error ignored = {0};
+        file_copy(from, fd);
         close(fd);
         second_name_make(root->path, path, &ignored);
     }

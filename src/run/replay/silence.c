@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "replay/allowance.h"
+#include "util/file.h"
 #include "util/monotonic.h"
 #include "util/units.h"
 
@@ -13,12 +14,9 @@
 
 static bool thread_can_run(const char *stat_path)
 {
-    char text[128] = "";
-    FILE *in = fopen(stat_path, "re");
-    if (!in)
-        return false;
-    const char *name_end = fread(text, 1, sizeof text - 1, in) ? strrchr(text, ')') : NULL;
-    fclose(in);
+    char text[128];
+    file_head_read(stat_path, text, sizeof text);
+    const char *name_end = strrchr(text, ')');
     return name_end && !strncmp(name_end, ") R", 3);
 }
 

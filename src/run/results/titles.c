@@ -18,12 +18,6 @@ static char *word_cut(char *text)
     return next;
 }
 
-static void end_trim(char *text, const char *characters)
-{
-    for (size_t length = strlen(text); length && strchr(characters, text[length - 1]);)
-        text[--length] = '\0';
-}
-
 /* The last dot before the parameters, or NULL. */
 static char *dot_find(char *text)
 {
@@ -76,11 +70,11 @@ size_t results_without_subtest(struct match_text heading)
 static struct title heading_split(char *text)
 {
     char *name = text + strspn(text, "_");
-    end_trim(name, "_");
+    text_trim_end(name, "_");
     if (*name != ' ' || !text_ends(name + 1, " "))
         return (struct title){0};
 
-    end_trim(++name, " ");
+    text_trim_end(++name, " ");
     char *phase_end = text_starts(name, "ERROR at ") ? strstr(name, " of ") : NULL;
     name = phase_end ? phase_end + strlen(" of ") : name;
     name[results_without_subtest((struct match_text){name, strlen(name)})] = '\0';
@@ -119,7 +113,7 @@ static bool is_class_name(const char *text)
 /* "shop.LogTest.append(int)[2]", "append[2](shop.LogTest)", "append(int)[2]" or "shop.LogTest" */
 static struct title maven_split(char *text, const char *class)
 {
-    end_trim(text, " -");
+    text_trim_end(text, " -");
     if (*class && text_starts(text, class) && text[strlen(class)] == '.')
         return dot_split(text, text + strlen(class));
     char *dot = dot_find(text);
@@ -133,7 +127,7 @@ static struct title maven_split(char *text, const char *class)
     const bool is_known = text_starts(inside, class) && text_is(inside + strlen(class), ")");
     if (!bracket || !is_class_name(inside) || !(is_known || strchr(inside, '.')))
         return (struct title){.suite = class, .name = text};
-    end_trim(text, ")");
+    text_trim_end(text, ")");
     *bracket = '\0';
     return (struct title){.suite = inside, .name = text};
 }

@@ -7,6 +7,7 @@
 
 #include "runner/build_sandbox.h"
 #include "util/alloc.h"
+#include "util/json_read.h"
 #include "util/text.h"
 #include "util/textfile.h"
 
@@ -21,16 +22,11 @@ static size_t ctest_recognize(char *const *command)
     return !strcmp(text_base_name(command[0]), "ctest");
 }
 
-static const char *text_or_empty(const json_t *value)
-{
-    return json_is_string(value) ? json_string_value(value) : "";
-}
-
 static const json_t *property_of(const json_t *test, const char *name)
 {
     const json_t *all = json_object_get(test, "properties");
     for (size_t i = 0; i < json_array_size(all); i++)
-        if (!strcmp(text_or_empty(json_object_get(json_array_get(all, i), "name")), name))
+        if (!strcmp(jr_text(json_array_get(all, i), "name"), name))
             return json_object_get(json_array_get(all, i), "value");
     return NULL;
 }
@@ -39,7 +35,7 @@ static bool needs_ctest(const json_t *test)
 {
     const json_t *all = json_object_get(test, "properties");
     for (size_t i = 0; i < json_array_size(all); i++) {
-        const char *name = text_or_empty(json_object_get(json_array_get(all, i), "name"));
+        const char *name = jr_text(json_array_get(all, i), "name");
         if (words_listed(own_properties, name, strlen(name)))
             return true;
     }
@@ -90,7 +86,7 @@ static double seconds_of(const struct build *b, const json_t *test)
 
 static bool test_add(struct build *b, const json_t *test, struct drd_error *e)
 {
-    const char *name = text_or_empty(json_object_get(test, "name"));
+    const char *name = jr_text(test, "name");
     const json_t *command = json_object_get(test, "command");
     const bool is_fixture = property_of(test, "FIXTURES_SETUP") || property_of(test, "FIXTURES_CLEANUP");
     const bool is_left_out = is_fixture || json_is_true(property_of(test, "DISABLED"));
@@ -114,7 +110,7 @@ static bool test_add(struct build *b, const json_t *test, struct drd_error *e)
         return true;
     }
 
-    const char *directory = text_or_empty(property_of(test, "WORKING_DIRECTORY"));
+    const char *directory = json_string_value(property_of(test, "WORKING_DIRECTORY")) ?: "";
     struct runner_test *t = build_add(b, "", name, *directory == '/' ? directory : b->directory);
     words_add_json(&t->command, command);
     words_add_json(&t->skip_patterns, property_of(test, "SKIP_REGULAR_EXPRESSION"));

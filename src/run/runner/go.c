@@ -60,8 +60,7 @@ static void flag_add(struct go_command *g, const char *name, size_t length, cons
 /* Returns the number of words that the flag takes up, or 0 if it is none of Go's. */
 static size_t flag_read(struct go_command *g, char *const *word)
 {
-    const char *name = *word + strspn(*word, "-");
-    name += text_starts(name, "test.") ? strlen("test.") : 0;
+    const char *name = text_without(*word + strspn(*word, "-"), "test.");
     const size_t length = strcspn(name, "=");
     const char *attached = name[length] ? name + length + 1 : NULL;
     const size_t with_value = attached || !word[1] ? 1 : 2;
@@ -205,8 +204,7 @@ static const char *value_of(const struct words *command, const char *prefix)
 {
     const char *value = "";
     for (size_t i = 1; i < command->count; i++)
-        if (text_starts(command->word[i], prefix))
-            value = command->word[i] + strlen(prefix);
+        value = text_after(command->word[i], prefix) ?: value;
     return value;
 }
 

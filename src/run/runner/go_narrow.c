@@ -17,19 +17,14 @@
 #define BUILD_SECONDS 30.0 /* for all tests; the rest stay whole */
 #define NAMES_MOST 159     /* bytes, which a saved case has room for */
 
-static bool is_inside(const char *name, const char *parent)
-{
-    return text_starts(name, parent) && name[strlen(parent)] == '/';
-}
-
 /* A parent fails with its subtest, so only the innermost names count. */
 static void failed_subtests_list(const struct runner_test *t, struct words *names)
 {
     for (size_t i = 0; i < t->reports; i++) {
         const char *name = t->report[i]->name;
-        bool is_wanted = is_inside(name, t->name) && !strchr(name, ' ') && !words_have(names->word, name);
+        bool is_wanted = text_is_below(name, t->name) && !strchr(name, ' ') && !words_have(names->word, name);
         for (size_t k = 0; is_wanted && k < t->reports; k++)
-            is_wanted = !is_inside(t->report[k]->name, name);
+            is_wanted = !text_is_below(t->report[k]->name, name);
         if (is_wanted)
             words_add(names, name);
     }
@@ -125,7 +120,7 @@ static bool narrowed_name_read(const struct runner_test *t, struct words *names)
     char *text = xstrdup(t->reports == 1 ? t->report[0]->name : "");
     char *rest = text;
     const bool starts_with_test = !strcmp(strsep(&rest, " "), t->name);
-    for (char *name; starts_with_test && (name = strsep(&rest, " ")) && is_inside(name, t->name);)
+    for (char *name; starts_with_test && (name = strsep(&rest, " ")) && text_is_below(name, t->name);)
         words_add(names, name);
     free(text);
     return names->count > 0;

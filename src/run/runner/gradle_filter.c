@@ -44,9 +44,9 @@ static bool any_matches(const struct words *settings, const char *key, const cha
                         bool fallback)
 {
     for (size_t i = 0; i < settings->count; i++) {
-        if (!text_starts(settings->word[i], key))
+        const char *pattern = text_after(settings->word[i], key);
+        if (!pattern)
             continue;
-        const char *pattern = settings->word[i] + strlen(key);
         const bool excludes_some_cases = text_is(key, "excluded=") && strchr(pattern, '[');
         if (method ? !excludes_some_cases && pattern_matches(pattern, class, method)
                    : pattern_may_match(pattern, class))

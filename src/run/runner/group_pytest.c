@@ -8,6 +8,7 @@
 
 #include "util/alloc.h"
 #include "util/json_read.h"
+#include "util/monotonic.h"
 #include "util/text.h"
 #include "util/textfile.h"
 
@@ -125,9 +126,7 @@ static void pytest_read(const struct group *g, const struct group_plan *p, const
     if (log)
         fclose(log);
 
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    out->last_seconds = (double)now.tv_sec + (double)now.tv_nsec / 1e9 - began;
+    out->last_seconds = (double)clock_ns(CLOCK_REALTIME) / 1e9 - began;
     out->output = xstrdup(summary_find(r->output));
     if (running != p->subject)
         out->blocker = running;

@@ -3,10 +3,10 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "replay/object.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/text.h"
 
 #define LIST_SECONDS 60
@@ -20,13 +20,8 @@ static const struct harness *const harnesses[] = {&harness_munit, &harness_gtest
  * program in its first comment, and passes all arguments on. */
 static void libtool_wrapper_follow(char path[PATH_MAX])
 {
-    char head[512] = "";
-    FILE *in = fopen(path, "re");
-    if (!in)
-        return;
-    head[fread(head, 1, sizeof head - 1, in)] = '\0';
-    fclose(in);
-
+    char head[512];
+    file_head_read(path, head, sizeof head);
     const char *mark = text_starts(head, "#!") ? strstr(head, LIBTOOL_MARK) : NULL;
     if (!mark)
         return;
@@ -35,21 +30,15 @@ static void libtool_wrapper_follow(char path[PATH_MAX])
     snprintf(path + folder, PATH_MAX - folder, "%.*s", (int)strcspn(program, "\n"), program);
 }
 
-static bool is_regular(const char *path)
-{
-    struct stat st;
-    return !stat(path, &st) && S_ISREG(st.st_mode);
-}
-
 const struct harness *harness_of(char *const *command, const char *directory)
 {
     const char *program = command[runner_env_length(command)];
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%.2000s/%.2000s", *program == '/' ? "" : directory, program);
-    if (!strchr(program, '/') || !is_regular(path))
+    if (!strchr(program, '/') || !file_is_regular(path))
         return NULL;
     libtool_wrapper_follow(path);
-    if (!is_regular(path))
+    if (!file_is_regular(path))
         return NULL;
 
     const struct harness *found = NULL;

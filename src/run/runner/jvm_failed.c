@@ -37,10 +37,8 @@ static bool is_displayed_class(const char *suite, const struct words *display)
 /* `followers` are the characters with which parameters may begin. */
 static bool is_called(const char *reported, const char *name, const char *followers)
 {
-    if (!text_starts(reported, name))
-        return false;
-    const char *rest = reported + strlen(name);
-    return strchr(followers, *rest) || text_starts(rest, " [");
+    const char *rest = text_after(reported, name);
+    return rest && (strchr(followers, *rest) || text_starts(rest, " ["));
 }
 
 static const char *without_class(const char *name, const char *class)

@@ -55,10 +55,8 @@ static size_t argument_length(char *const *word)
 /* A filter must contain the whole prefix of the test's suite: "log" selects "log/Append", but not "logger/Open". */
 static bool filter_matches(const char *filter, const char *name)
 {
-    if (!text_starts(name, filter))
-        return false;
-    const char *rest = name + strlen(filter);
-    return !*filter || *rest == '/' || text_ends(filter, "/") || !strchr(rest, '/');
+    const char *rest = text_after(name, filter);
+    return rest && (!*filter || *rest == '/' || text_ends(filter, "/") || !strchr(rest, '/'));
 }
 
 static bool munit_is_selected(char *const *arguments, const char *name)

@@ -48,7 +48,7 @@ static void suite_add(struct build *b, const char *name, json_t *suite, const st
         words_add_all(&t->command, (char *[]){c->command.word[0], "--exact", (char *)test, "--nocapture", NULL});
         if (are_skipped)
             t->skipped = xstrdup(CARGO_IGNORED);
-        else if (json_is_true(json_object_get(facts, "ignored")))
+        else if (jr_bool(facts, "ignored"))
             words_add(&t->command, "--ignored");
     }
 }

@@ -14,6 +14,7 @@
 
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/monotonic.h"
 
 struct timer {
     struct process *process;
@@ -78,7 +79,7 @@ static long sleep_for(struct machine *m, struct task *t, int64_t request, bool a
             return -EFAULT;
         if (ts.tv_nsec < 0 || ts.tv_nsec >= (long)SECOND || ts.tv_sec < 0)
             return -EINVAL;
-        uint64_t when = (uint64_t)ts.tv_sec * SECOND + (uint64_t)ts.tv_nsec, now = clock_read(m, t, clock);
+        uint64_t when = timespec_ns(ts), now = clock_read(m, t, clock);
         if (absolute)
             t->asked = m->box->now;
         return task_times_out(m, t, absolute ? when > now ? when - now : 0 : when) ? 0 : ANSWER_WAIT;
@@ -193,8 +194,8 @@ static long timer_set(struct machine *m, struct task *t)
         return -EFAULT;
     if (timer->next != NEVER)
         old = (struct itimerspec){clock_span(timer->every), clock_span(timer->next - now)};
-    uint64_t value = (uint64_t)set.it_value.tv_sec * SECOND + (uint64_t)set.it_value.tv_nsec;
-    timer->every = (uint64_t)set.it_interval.tv_sec * SECOND + (uint64_t)set.it_interval.tv_nsec;
+    uint64_t value = timespec_ns(set.it_value);
+    timer->every = timespec_ns(set.it_interval);
     timer->next = !value ? NEVER : t->arg[1] & TIMER_ABSTIME ? (value > now ? value : now) : now + value;
     if (timer->next != NEVER)
         timer->next = now + step_timer(t, timer->next - now);

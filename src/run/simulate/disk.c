@@ -20,6 +20,7 @@
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/map.h"
+#include "util/monotonic.h"
 
 #define SYNC_LEAST (500 * 1000ull)
 #define SYNC_SPREAD (2 * MILLISECOND)
@@ -271,7 +272,7 @@ static long fetch(struct machine *m, struct task *t)
     if (t->arg[4]) {
         if (!user_get(m, t, &ts, t->arg[4], sizeof ts))
             return -EFAULT;
-        after = (uint64_t)ts.tv_sec * SECOND + (uint64_t)ts.tv_nsec;
+        after = timespec_ns(ts);
     }
     for (struct operation *o = operations; o && found < most; o = o->next)
         if (o->context == (uint64_t)t->arg[0] && o->at <= machine_now(m))

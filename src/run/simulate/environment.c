@@ -2,6 +2,7 @@
 
 #include "record/launch.h"
 #include "store/mask.h"
+#include "store/redact.h"
 #include "store/store.h"
 #include "util/alloc.h"
 #include "util/mp.h"
@@ -49,7 +50,7 @@ char **environment_command(struct store *s, struct drd_error *e)
 {
     struct trace_event event;
     size_t count = 0;
-    struct stream *st = store_fact(s, "redacted", NULL, 0) ? NULL : stream_open(s, 1, NULL);
+    struct stream *st = redact_is(s) ? NULL : stream_open(s, 1, NULL);
     const bool is_start = st && stream_next(st, &event, NULL) == 1 && event.code == TRACE_START;
     char **word = is_start ? words_read(event.field_bytes[0], "argv", &count) : NULL;
     stream_close(st);
@@ -64,7 +65,7 @@ char **environment_of(const char *path, struct drd_error *e)
 {
     struct store *s = store_open(path, STORE_READ, e);
     char **word = NULL;
-    if (s && store_fact(s, "redacted", NULL, 0))
+    if (s && redact_is(s))
         error_set(e, DRD_EXIT_CANNOT,
                   "%.200s: the run is redacted, so it does not contain the environment of its command", path);
     else if (s)

@@ -24,6 +24,7 @@
 #include "record/launch.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/text.h"
 #include "util/word.h"
 
@@ -33,9 +34,8 @@
 /* It is this program from now on. */
 void process_program(struct process *p, const char *path)
 {
-    const char *slash = strrchr(path, '/');
     char *whole = realpath(path, NULL), *copy = whole ? whole : xstrdup(path); /* what /proc/PID/exe says */
-    snprintf(p->name, sizeof p->name, "%s", slash ? slash + 1 : path);
+    snprintf(p->name, sizeof p->name, "%s", text_base_name(path));
     free(p->program);
     p->program = copy;
 }
@@ -64,12 +64,7 @@ static const char *cannot_run(const char *host)
     snprintf(path, sizeof path, "%s", host);
     for (int nested = 0; nested < NESTED_MOST; nested++) {
         const char *why = launch_unrecordable(path);
-        int fd = why ? -1 : open(path, O_RDONLY | O_CLOEXEC);
-        ssize_t n = fd < 0 ? 0 : read(fd, line, LINE_MOST);
-        if (fd >= 0)
-            close(fd);
-        line[n > 0 ? n : 0] = 0;
-        if (why || !script_line(line, &s))
+        if (why || !file_head_read(path, line, sizeof line) || !script_line(line, &s))
             return why;
         snprintf(path, sizeof path, "%s", s.interpreter);
     }
@@ -79,9 +74,8 @@ static const char *cannot_run(const char *host)
 /* A node that runs for real would act on this machine: that ends the world. */
 static long exec_impossible(struct machine *m, const char *host, const char *why)
 {
-    const char *slash = strrchr(host, '/');
     if (!m->failure.exit_code)
-        error_set(&m->failure, DRD_EXIT_CANNOT, "%.80s cannot be simulated: %s", slash ? slash + 1 : host, why);
+        error_set(&m->failure, DRD_EXIT_CANNOT, "%.80s cannot be simulated: %s", text_base_name(host), why);
     return -ENOEXEC;
 }
 

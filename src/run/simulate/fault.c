@@ -16,6 +16,7 @@
 #include "simulate/tree.h"
 #include "store/fault.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 uint32_t fault_node_find(const struct machine *m, const char *name)
 {
@@ -136,10 +137,9 @@ void fault_crash(struct machine *m, struct process *p)
 
 static void known(const struct machine *m, char *text, size_t size)
 {
-    size_t used = 0;
     *text = 0;
-    for (uint32_t i = 1; i < m->nodes && used < size; i++)
-        used += (size_t)snprintf(text + used, size - used, "%s%s", i > 1 ? ", " : "", m->node[i].name);
+    for (uint32_t i = 1; i < m->nodes; i++)
+        text_appendf(text, size, "%s%s", i > 1 ? ", " : "", m->node[i].name);
 }
 
 /* The numbers of the nodes that it names. False: the error says why not. */

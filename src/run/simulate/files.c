@@ -168,17 +168,6 @@ static long transfer_vector(struct machine *m, struct task *t, int64_t address, 
     return 0;
 }
 
-static bool scatter(struct machine *m, struct task *t, const struct transfer *v, const uint8_t *from, size_t size)
-{
-    for (size_t i = 0; i < v->parts && size; i++) {
-        size_t n = v->part[i].iov_len < size ? v->part[i].iov_len : size;
-        if (!user_put(m, t, (int64_t)(uintptr_t)v->part[i].iov_base, from, n))
-            return false;
-        from += n, size -= n;
-    }
-    return true;
-}
-
 static bool gather(struct machine *m, struct task *t, const struct transfer *v, uint8_t *to)
 {
     size_t left = v->size;
@@ -200,7 +189,7 @@ static long move_in(struct machine *m, struct task *t, const struct transfer *v,
         return f->kind == &file_directory ? -EISDIR : -EINVAL;
     uint8_t *data = machine_scratch(m, v->size + 1);
     long n = f->kind->read(m, t, f, data, v->size, at);
-    if (n > 0 && !scatter(m, t, v, data, (size_t)n))
+    if (n > 0 && !user_scatter(m, t, v->part, v->parts, data, (size_t)n))
         return -EFAULT;
     if (n > 0)
         workload_output_read(m, t, data, (size_t)n);

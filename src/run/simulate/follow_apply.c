@@ -18,21 +18,13 @@
 
 /* ---- who ---- */
 
-static struct task *first_task(struct follow *f, const struct process *p)
-{
-    for (struct task *t = f->m->tasks; t; t = t->next)
-        if (t->process == p)
-            return t;
-    return NULL;
-}
-
 /* The thread that the record is of; a forked process goes on with the number of the thread that forked. */
 static struct task *task_of(struct follow *f, const struct lane *l, uint32_t thread)
 {
     for (struct task *t = f->m->tasks; t; t = t->next)
         if (t->process == l->process && t->number == thread)
             return t;
-    return l->process ? first_task(f, l->process) : NULL;
+    return l->process ? process_first_thread(f->m, l->process) : NULL;
 }
 
 static struct task *task_make(struct follow *f, struct process *p, uint32_t number, uint32_t tid)
@@ -139,7 +131,7 @@ static void root_begin(struct follow *f, struct lane *l, const struct start *s)
 static void exec_end(struct follow *f, struct lane *before)
 {
     struct process *p = before->process;
-    struct task *keep = first_task(f, p);
+    struct task *keep = process_first_thread(f->m, p);
     for (struct task *t = f->m->tasks, *next; t; t = next) {
         next = t->next;
         if (t->process != p || t == keep)
@@ -181,7 +173,7 @@ static bool apply_start(struct follow *f, struct lane *l, const struct trace_eve
     descriptors_exec(m, p);
     l->node = p->node = fault_node(m, s.node);
     process_program(p, s.program);
-    p->home = first_task(f, p)->mail;
+    p->home = process_first_thread(f->m, p)->mail;
     chance_named(m, &p->numbers, CHANCE_NUMBERS, process_who(m, p), p->name);
     chance_named(m, &p->disk, CHANCE_DISK, process_who(m, p), p->name);
     return true;
@@ -216,7 +208,7 @@ static bool vfork_replay(struct follow *f, struct lane *l, struct process *child
         if (event.code == SYS_exit_group || event.code == SYS_exit)
             process_end(f->m, child, (int)(event.argument[0] & 0xff) << 8);
         else if (event.code >= 0)
-            ok = call_apply(f, l, first_task(f, child), &event);
+            ok = call_apply(f, l, process_first_thread(f->m, child), &event);
     }
     f->now = now;
     return ok;
@@ -237,17 +229,12 @@ static bool apply_vfork(struct follow *f, struct lane *l, const struct trace_eve
 
 /* ---- the end ---- */
 
-static bool is_fatal(int signo)
-{
-    return signo != SIGCHLD && signo != SIGURG && signo != SIGWINCH && signo != SIGCONT;
-}
-
 /* A stream that ends without a word: what was on its way to the process has ended it. */
 void follow_lane_over(struct follow *f, struct lane *l)
 {
     struct process *p = l->process;
     for (int signo = 1; p && !l->execing && p->state == PROCESS_ALIVE && signo < 65; signo++)
-        if (p->pending & SIGNAL_BIT(signo) && is_fatal(signo))
+        if (p->pending & SIGNAL_BIT(signo) && !signal_is_ignored_by_default(signo))
             process_end(f->m, p, signo);
 }
 

@@ -11,10 +11,10 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "record/identity.h"
 #include "replay/linked.h"
 #include "replay/recorded_by.h"
 #include "replay/launch.h"
@@ -25,6 +25,7 @@
 #include "util/alloc.h"
 #include "util/file.h"
 #include "util/monotonic.h"
+#include "util/text.h"
 
 #define PATIENCE 30          /* s without progress */
 #define NOBODY (1u << 30)    /* above any process id: for processes that have ended */
@@ -177,13 +178,6 @@ static const char *node_name(const struct follow *f, const struct lane *l)
     return l->node && l->node < m->nodes ? m->node[l->node].name : "";
 }
 
-/* What the recorder goes by to know the process again (record/identity.h). */
-static uint64_t own_namespace(void)
-{
-    struct stat st;
-    return stat("/proc/self/ns/pid", &st) ? 0 : st.st_ino;
-}
-
 static uint32_t lane_pid(struct birth *b, size_t i)
 {
     struct follow *f = b->follow;
@@ -200,15 +194,14 @@ static void slot_fill(struct birth *b, size_t i)
 {
     struct lane *l = &b->follow->lane[i];
     struct spool_process *slot = &b->run->process[l->row->number];
-    const char *name = strrchr(l->row->exe, '/');
     slot->pid = lane_pid(b, i);
-    slot->pid_namespace = own_namespace();
+    slot->pid_namespace = identity_namespace("self");
     slot->reported = monotonic_ns();
     slot->parent = l->row->parent;
     slot->node = node_number(b->run, node_name(b->follow, l));
     slot->start = l->row->start;
     slot->status = l->ended ? l->row->status >> 8 & 0xff : -1;
-    snprintf(slot->name, sizeof slot->name, "%s", name ? name + 1 : l->row->exe);
+    snprintf(slot->name, sizeof slot->name, "%s", text_base_name(l->row->exe));
     slot->head = l->done.length;
     slot->events = l->events;
     slot->draft = l->over && !b->alive[i] ? l->draft.length : 0;

@@ -14,6 +14,7 @@
 #include <time.h>
 
 #include "trace/numbers.h"
+#include "util/monotonic.h"
 
 /* Where a word is that processes may share, whatever its address in each: file and place in it, as proc_pid_maps(5) tells.
  * 0: it is private. */
@@ -110,7 +111,7 @@ static bool deadline_of(struct machine *m, struct task *t, int command, uint64_t
         return true;
     if (!user_get(m, t, &ts, t->arg[3], sizeof ts))
         return false;
-    uint64_t when = (uint64_t)ts.tv_sec * SECOND + (uint64_t)ts.tv_nsec, now = machine_now(m);
+    uint64_t when = timespec_ns(ts), now = machine_now(m);
     if (command != FUTEX_WAIT) {
         now = t->arg[1] & FUTEX_CLOCK_REALTIME || command == FUTEX_LOCK_PI ? machine_day(m, t->process) : now;
         when = when > now ? when - now : 0;

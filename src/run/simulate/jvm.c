@@ -1,7 +1,5 @@
 #include "simulate/jvm.h"
 
-#include <string.h>
-
 #include "simulate/futex.h"
 #include "trace/numbers.h"
 #include "util/text.h"
@@ -11,8 +9,7 @@
 
 void jvm_note_open(struct process *p, const char *host)
 {
-    const char *slash = host ? strrchr(host, '/') : NULL;
-    p->is_jvm |= slash && !strcmp(slash, "/libjvm.so");
+    p->is_jvm |= host && text_ends(host, "/libjvm.so");
 }
 
 static bool is_timed(const struct machine *m, const struct task *t)

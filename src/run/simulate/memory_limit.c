@@ -12,6 +12,7 @@
 
 #include "simulate/machine.h"
 #include "simulate/process.h"
+#include "util/file.h"
 #include "util/text.h"
 
 #define REPORT_EVERY (4u << 20) /* bytes that a process allocates */
@@ -44,13 +45,11 @@ void memory_limit_begin(struct machine *m)
 static struct memory_use use_read(pid_t pid)
 {
     char path[40];
+    char text[256];
     uint64_t resident = 0, shared = 0, data = 0;
     snprintf(path, sizeof path, "/proc/%d/statm", (int)pid);
-    FILE *in = fopen(path, "re");
-    if (!in)
-        return (struct memory_use){0};
-    const int fields = fscanf(in, "%*u %" SCNu64 " %" SCNu64 " %*u %*u %" SCNu64, &resident, &shared, &data);
-    fclose(in);
+    file_head_read(path, text, sizeof text);
+    const int fields = sscanf(text, "%*u %" SCNu64 " %" SCNu64 " %*u %*u %" SCNu64, &resident, &shared, &data);
 
     const uint64_t page = fields == 3 ? (uint64_t)getpagesize() : 0;
     return (struct memory_use){data * page, (resident - shared) * page};

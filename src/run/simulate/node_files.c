@@ -10,6 +10,7 @@
 #include "simulate/tree_internal.h"
 #include "util/alloc.h"
 #include "util/map.h"
+#include "util/monotonic.h"
 
 #define BUSY (10 * MILLISECOND) /* several syncs */
 
@@ -93,11 +94,6 @@ char *node_file_inherited(struct machine *m, uint32_t node)
     return s.found;
 }
 
-static uint64_t nanoseconds(struct timespec t)
-{
-    return (uint64_t)t.tv_sec * SECOND + (uint64_t)t.tv_nsec;
-}
-
 /* A file that the nodes share stays in the list, and is never judged. Otherwise it would seem to have been deleted. */
 static void look_visit(void *context, struct inode *i, const char *path)
 {
@@ -111,7 +107,7 @@ static void look_visit(void *context, struct inode *i, const char *path)
         .inode = i->number,
         .size = i->size,
         .is_open = map_get(&s->open, i->number) || i->unsynced.is_watched,
-        .is_busy = i->has_several_nodes || nanoseconds(tree_time(s->machine)) < nanoseconds(i->modified) + BUSY,
+        .is_busy = i->has_several_nodes || timespec_ns(tree_time(s->machine)) < timespec_ns(i->modified) + BUSY,
     };
     free(family);
 }

@@ -21,6 +21,7 @@
 #include "trace/numbers.h"
 #include "trace/record.h"
 #include "util/alloc.h"
+#include "util/monotonic.h"
 
 /* ---- pipes: pipe(7) ---- */
 
@@ -300,9 +301,9 @@ static long alarm_set(struct machine *m, struct task *t)
     struct alarm_clock *a = f->state;
     if (a->next != NEVER)
         old = (struct itimerspec){clock_span(a->every), clock_span(a->next - now)};
-    uint64_t value = (uint64_t)set.it_value.tv_sec * SECOND + (uint64_t)set.it_value.tv_nsec;
+    uint64_t value = timespec_ns(set.it_value);
     uint64_t base = a->realtime ? machine_day(m, t->process) : now;
-    a->every = (uint64_t)set.it_interval.tv_sec * SECOND + (uint64_t)set.it_interval.tv_nsec;
+    a->every = timespec_ns(set.it_interval);
     a->next = !value ? NEVER : t->arg[1] & TFD_TIMER_ABSTIME ? now + (value > base ? value - base : 0) : now + value;
     if (a->next != NEVER)
         a->next = now + step_timer(t, a->next - now);

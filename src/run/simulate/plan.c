@@ -11,6 +11,7 @@
 #include "trace/java.h"
 #include "util/alloc.h"
 #include "util/args.h"
+#include "util/digits.h"
 #include "util/text.h"
 #include "util/units.h"
 
@@ -106,12 +107,7 @@ static bool read_bytes(const char *text, struct plan_step *s)
 
 size_t plan_bytes(const struct plan_step *s, uint8_t out[100])
 {
-    size_t length = strlen(s->words) / 2;
-    for (size_t i = 0; i < length; i++) {
-        char pair[3] = {s->words[2 * i], s->words[2 * i + 1], 0};
-        out[i] = (uint8_t)strtoul(pair, NULL, 16);
-    }
-    return length;
+    return hex_read(s->words, out, sizeof s->words / 2);
 }
 
 static bool read_change(char *rest, struct plan_step *s, struct drd_error *e)

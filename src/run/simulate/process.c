@@ -145,7 +145,7 @@ static void vfork_child_kill(struct process *p, struct mail *mail)
     p->died = waitpid(p->real, &(int){0}, __WALL) == p->real;
 }
 
-static struct task *task_of(struct machine *m, const struct process *p)
+struct task *process_first_thread(const struct machine *m, const struct process *p)
 {
     for (struct task *t = m->tasks; t; t = t->next)
         if (t->process == p)
@@ -214,7 +214,7 @@ void process_end(struct machine *m, struct process *p, int status)
 {
     if (p->state != PROCESS_ALIVE)
         return;
-    struct task *first = task_of(m, p);
+    struct task *first = process_first_thread(m, p);
     struct task *parent = first ? first->vfork_parent : NULL;
     operator_note_end(m, p);
     p->state = PROCESS_ZOMBIE;
@@ -376,7 +376,7 @@ static long thread_exit(struct machine *m, struct task *t)
     }
     task_mail(m, t)->state = MAIL_FREE;
     task_destroy(m, t);
-    if (!task_of(m, p))
+    if (!process_first_thread(m, p))
         process_end(m, p, 0);
     return 0;
 }

@@ -20,6 +20,7 @@ void process_called(const struct machine *m, const struct process *p, char *text
                     size_t size); /* as messages name it */
 void process_real_gone(struct machine *m, struct process *p);
 FILE *process_real_open(pid_t real, const char *name); /* a file in this machine's /proc/PID; may be NULL */
+struct task *process_first_thread(const struct machine *m, const struct process *p);         /* NULL: it has none */
 struct task *process_thread(const struct machine *m, const struct process *p, uint32_t tid); /* NULL: it has none */
 char process_state_letter(const struct machine *m, const struct process *p, uint32_t tid);   /* as ps shows it */
 struct rlimit process_limit(int which);                                                      /* of every process */

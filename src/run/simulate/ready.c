@@ -16,6 +16,7 @@
 
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/monotonic.h"
 
 #define ALWAYS (POLLERR | POLLHUP)
 
@@ -42,7 +43,7 @@ static bool span_take(struct machine *m, struct task *t, int64_t address, uint64
         return true;
     if (!user_get(m, t, &ts, address, sizeof ts))
         return false;
-    *after = (uint64_t)ts.tv_sec * SECOND + (uint64_t)ts.tv_nsec;
+    *after = timespec_ns(ts);
     return true;
 }
 

@@ -13,6 +13,7 @@
 
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/monotonic.h"
 
 #define FIRST_QUEUED 32 /* numbers from here on queue */
 #define QUEUED_MOST 4096 /* of a process: RLIMIT_SIGPENDING */
@@ -24,7 +25,7 @@ struct sent {
     siginfo_t info;
 };
 
-static bool ignored_by_default(int signo)
+bool signal_is_ignored_by_default(int signo)
 {
     return signo == SIGCHLD || signo == SIGURG || signo == SIGWINCH || signo == SIGCONT;
 }
@@ -209,7 +210,7 @@ int process_take_signal(struct machine *m, struct task *t, siginfo_t *info)
         take(m, t, signals_for(m, t), false, info);
         if (caught)
             return signo;
-        if (ignored || ignored_by_default(signo))
+        if (ignored || signal_is_ignored_by_default(signo))
             continue;
         if (stops(signo)) {
             process_stop(m, p, signo);
@@ -332,7 +333,7 @@ static long wait_signal_timed(struct machine *m, struct task *t)
     int signo = signal_take(m, t, set, &info);
     if (signo)
         return !t->arg[1] || user_put(m, t, t->arg[1], &info, sizeof info) ? signo : -EFAULT;
-    uint64_t after = t->arg[2] ? (uint64_t)ts.tv_sec * SECOND + (uint64_t)ts.tv_nsec : NEVER;
+    uint64_t after = t->arg[2] ? timespec_ns(ts) : NEVER;
     return task_times_out(m, t, after) ? -EAGAIN : ANSWER_WAIT;
 }
 

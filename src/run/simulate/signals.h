@@ -3,6 +3,7 @@
 #define DRD_SIMULATE_SIGNALS_H
 
 #include <signal.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 struct machine;
@@ -11,6 +12,7 @@ struct task;
 
 #define SIGNAL_BIT(n) (1ull << ((n) - 1))
 
+bool signal_is_ignored_by_default(int signo);
 void process_signal(struct machine *m, struct process *p, const siginfo_t *info);
 void signal_thread(struct machine *m, struct process *p, uint32_t tid, const siginfo_t *info); /* 0: to the process */
 /* The signal that this thread is to be interrupted by, 0 none: it is taken out. Ends the process where that is what it

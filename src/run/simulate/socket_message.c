@@ -358,18 +358,6 @@ static long message_send(struct machine *m, struct task *t, struct socket *s, in
     return n;
 }
 
-static bool message_scatter(struct machine *m, struct task *t, const struct message *g, const struct taken *taken)
-{
-    size_t at = 0;
-    for (size_t i = 0; i < g->head.msg_iovlen && at < taken->size; i++) {
-        size_t piece = g->part[i].iov_len < taken->size - at ? g->part[i].iov_len : taken->size - at;
-        if (!user_put(m, t, (int64_t)(uintptr_t)g->part[i].iov_base, taken->data + at, piece))
-            return false;
-        at += piece;
-    }
-    return true;
-}
-
 static long message_receive(struct machine *m, struct task *t, struct socket *s, int64_t address, int64_t flags)
 {
     struct message g;
@@ -384,7 +372,8 @@ static long message_receive(struct machine *m, struct task *t, struct socket *s,
     if (n < 0)
         return n;
     h->msg_flags = taken.flags;
-    bool good = message_scatter(m, t, &g, &taken) && rights_put(m, t, h, taken.rights, flags & MSG_CMSG_CLOEXEC);
+    bool good = user_scatter(m, t, g.part, g.head.msg_iovlen, taken.data, taken.size) &&
+                rights_put(m, t, h, taken.rights, flags & MSG_CMSG_CLOEXEC);
     socklen_t length = s->type == SOCK_DGRAM ? name_size(&taken) : 0;
     if (h->msg_name && length)
         good &= user_put(m, t, (int64_t)(uintptr_t)h->msg_name, &taken.from, length < h->msg_namelen ? length : h->msg_namelen);

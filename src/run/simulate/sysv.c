@@ -13,6 +13,8 @@
 #include <sys/shm.h>
 
 #include "trace/numbers.h"
+#include "util/alloc.h"
+#include "util/monotonic.h"
 
 #define SEGMENT_MOST (1ull << 36)
 #define SEMAPHORES_MOST 250 /* of a set: SEMMSL is larger, and the record of a call has room for these */
@@ -65,17 +67,9 @@ struct sysv {
 
 static struct sysv *sysv_of(struct machine *m)
 {
-    if (!m->sysv && !(m->sysv = calloc(1, sizeof *m->sysv)))
-        abort();
+    if (!m->sysv)
+        m->sysv = xcalloc(1, sizeof *m->sysv);
     return m->sysv;
-}
-
-static void *make(size_t size)
-{
-    void *at = calloc(1, size);
-    if (!at)
-        abort();
-    return at;
 }
 
 static int64_t seconds(const struct machine *m)
@@ -124,7 +118,7 @@ static long segment_get(struct machine *m, const struct task *t)
         return -ENOENT;
     if (!size || size > SEGMENT_MOST)
         return -EINVAL;
-    struct segment *s = make(sizeof *s);
+    struct segment *s = xcalloc(1, sizeof *s);
     *s = (struct segment){.next = v->segments, .id = v->next_id++, .key = key, .mode = (uint32_t)t->arg[2] & 0777};
     s->size = size;
     s->creator = t->process->pid;
@@ -180,7 +174,7 @@ static struct attachment *attachment_of(struct sysv *v, const struct process *p,
         a = a->next;
     if (a)
         return a;
-    a = make(sizeof *a);
+    a = xcalloc(1, sizeof *a);
     *a = (struct attachment){.next = v->attachments, .process = p, .segment = s};
     return v->attachments = a;
 }
@@ -246,7 +240,7 @@ static long set_get(struct machine *m, const struct task *t)
         return -ENOENT;
     if (count < 1 || count > SEMAPHORES_MOST)
         return -EINVAL;
-    struct semaphores *s = make(sizeof *s + (size_t)count * sizeof *s->at);
+    struct semaphores *s = xcalloc(1, sizeof *s + (size_t)count * sizeof *s->at);
     s->next = v->sets;
     s->id = v->next_id++;
     s->key = key;
@@ -366,7 +360,7 @@ static void operations_done(struct machine *m, const struct task *t, struct sema
         s->at[op[i].sem_num].last = t->process->pid;
         if (!(op[i].sem_flg & SEM_UNDO) || !op[i].sem_op)
             continue;
-        struct undo *u = make(sizeof *u);
+        struct undo *u = xcalloc(1, sizeof *u);
         *u = (struct undo){m->sysv->undos, t->process, s->id, op[i].sem_num, -op[i].sem_op};
         m->sysv->undos = u;
     }
@@ -395,7 +389,7 @@ static long operate(struct machine *m, struct task *t)
         operations_done(m, t, s, op, count);
     if (error != -EAGAIN || !t->may_wait)
         return error;
-    uint64_t after = has_limit ? (uint64_t)limit.tv_sec * SECOND + (uint64_t)limit.tv_nsec : NEVER;
+    uint64_t after = has_limit ? timespec_ns(limit) : NEVER;
     return task_times_out(m, t, after) ? -EAGAIN : ANSWER_WAIT;
 }
 

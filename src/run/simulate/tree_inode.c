@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/search.h"
 #include "util/text.h"
 #include "util/textfile.h"
@@ -200,11 +201,8 @@ static struct inode *host_inode(struct machine *m, const char *path)
     i->modified = i->change = i->access = st.st_mtim;
     if (S_ISDIR(st.st_mode)) /* others make files there meanwhile */
         i->modified = i->change = i->access = (struct timespec){(time_t)(m->box->epoch / SECOND), 0};
-    ssize_t n = S_ISLNK(st.st_mode) ? readlink(path, target, sizeof target - 1) : 0;
-    if (n > 0) {
-        target[n] = 0;
+    if (S_ISLNK(st.st_mode) && file_link_read(path, target, sizeof target))
         i->target = xstrdup(target);
-    }
     if (S_ISREG(st.st_mode) && !strcmp(path, "/etc/hosts"))
         own_name_add(i);
     return i;
@@ -269,8 +267,7 @@ static void names_add(const char *directory, char ***name, size_t *count)
     for (struct dirent *one; host && (one = readdir(host));) {
         if (is_run(one->d_name) || !strcmp(one->d_name, ".") || !strcmp(one->d_name, ".."))
             continue;
-        *name = xrealloc(*name, (*count + 1) * sizeof **name);
-        (*name)[(*count)++] = xstrdup(one->d_name);
+        *ARRAY_ADD(*name, *count) = xstrdup(one->d_name);
     }
     if (host)
         closedir(host);

@@ -3,15 +3,13 @@
 #include "simulate/tree_internal.h"
 
 #include <errno.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "util/text.h"
 
 static bool is_below(const char *path, const char *directory)
 {
-    const size_t length = strlen(directory);
-    return text_starts(path, directory) && (!path[length] || path[length] == '/');
+    return text_is(path, directory) || text_is_below(path, directory);
 }
 
 /* An ordinary user would not own these. Containers keep projects in /usr/src. */

@@ -99,6 +99,18 @@ bool user_put(struct machine *m, const struct task *t, int64_t address, const vo
     return true;
 }
 
+bool user_scatter(struct machine *m, const struct task *t, const struct iovec *part, size_t parts, const uint8_t *from,
+                  size_t size)
+{
+    for (size_t i = 0; i < parts && size; i++) {
+        size_t n = part[i].iov_len < size ? part[i].iov_len : size;
+        if (!user_put(m, t, (int64_t)(uintptr_t)part[i].iov_base, from, n))
+            return false;
+        from += n, size -= n;
+    }
+    return true;
+}
+
 /* A text that the thread gave with its question. */
 static bool text_given(struct machine *m, const struct task *t, int64_t address, char *to, size_t size)
 {

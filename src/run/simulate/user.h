@@ -6,11 +6,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct iovec;
 struct machine;
 struct task;
 
 bool user_get(struct machine *m, const struct task *t, void *to, int64_t address, size_t size);
 bool user_put(struct machine *m, const struct task *t, int64_t address, const void *from, size_t size);
+/* Fills one part after the other, until the bytes or the parts end. */
+bool user_scatter(struct machine *m, const struct task *t, const struct iovec *part, size_t parts, const uint8_t *from,
+                  size_t size);
 /* A string; NULL if it is not readable or longer than PATH_MAX. Static storage of `slot` (0..1). */
 const char *user_text(struct machine *m, const struct task *t, int64_t address, int slot);
 /* An array of strings as execve(2) takes it, `most` of them and NULL. It and each of them is to be freed. */

@@ -85,7 +85,7 @@ static void server_answer(const struct machine *m, unsigned long place, char *an
     const uint32_t node = 1 + withdrawn + (uint32_t)place;
     snprintf(answer, size, "ok %s %d", m->node[node].name, fault_node_runs(m, node) ? -1 : m->node[node].status);
     for (char *const *word = start_words(m->node[node].first); word && *word; word++)
-        snprintf(answer + strlen(answer), size - strlen(answer), " %s", *word);
+        text_appendf(answer, size, " %s", *word);
 }
 
 bool workload_question_serve(struct machine *m, const char *line, char *answer, size_t size)
