@@ -47,7 +47,7 @@ static int range_order(const void *a, const void *b)
 {
     const struct unit_range *x = a;
     const struct unit_range *y = b;
-    return x->from != y->from ? number_order(a, b) : (x->owner > y->owner) - (x->owner < y->owner);
+    return x->from != y->from ? number_order(a, b) : NUMBER_ORDER(x->owner, y->owner);
 }
 
 /* The linker leaves the code that it has dropped at the lowest addresses. */

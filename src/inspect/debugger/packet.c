@@ -1,5 +1,4 @@
 /* Packets of the GDB remote protocol: $DATA#CHECKSUM. The transports are reliable, so nothing is sent twice. */
-#include <ctype.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdarg.h>
@@ -10,10 +9,9 @@
 
 #include "debugger/debugger.h"
 #include "util/alloc.h"
+#include "util/digits.h"
 
 #define INTERRUPT 3
-
-static const char digits[] = "0123456789abcdef";
 
 static bool fill(struct connection *c)
 {
@@ -106,21 +104,14 @@ void packet_printf(struct connection *c, const char *format, ...)
 void packet_write_hex(struct connection *c, const char *prefix, const void *data, size_t length)
 {
     char *text = xmalloc(strlen(prefix) + 2 * length + 1);
-    char *at = stpcpy(text, prefix);
-    for (const uint8_t *p = data; length--; p++) {
-        *at++ = digits[*p >> 4];
-        *at++ = digits[*p & 15];
-    }
+    const char *at = hex_write(data, length, stpcpy(text, prefix));
     packet_write(c, text, (size_t)(at - text));
     free(text);
 }
 
 size_t packet_unhex(const char *text, void *out, size_t size)
 {
-    uint8_t *bytes = out;
-    size_t count = 0;
-    for (; count + 1 < size && isxdigit((uint8_t)text[0]) && isxdigit((uint8_t)text[1]); text += 2)
-        bytes[count++] = (uint8_t)strtoul((char[3]){text[0], text[1], 0}, NULL, 16);
-    bytes[count] = 0;
+    const size_t count = hex_read(text, out, size - 1);
+    ((uint8_t *)out)[count] = 0;
     return count;
 }

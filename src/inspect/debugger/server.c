@@ -8,6 +8,7 @@
 
 #include "debugger/debugger.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 enum gdb_signal { GDB_NONE = 0, GDB_INT = 2, GDB_TRAP = 5, GDB_KILL = 9, GDB_BUS = 10, GDB_SYS = 12 };
 
@@ -552,10 +553,9 @@ static const struct {
 static void dispatch(struct server *s, const char *packet)
 {
     for (size_t i = 0; i < sizeof packets / sizeof *packets; i++) {
-        const size_t length = strlen(packets[i].prefix);
-        if (strncmp(packet, packets[i].prefix, length))
-            continue;
-        return packets[i].handle ? packets[i].handle(s, packet + length) : reply(s, packets[i].reply);
+        const char *rest = text_after(packet, packets[i].prefix);
+        if (rest)
+            return packets[i].handle ? packets[i].handle(s, rest) : reply(s, packets[i].reply);
     }
     reply(s, "");
 }

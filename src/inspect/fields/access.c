@@ -22,7 +22,7 @@ static bool is_allocator(const char *function)
 {
     static const char *const of_libc[] = {"free",      "cfree",       "malloc",      "calloc",
                                           "libc_free", "libc_malloc", "libc_calloc", NULL};
-    function += text_starts(function, "__GI_") ? strlen("__GI_") : 0;
+    function = text_without(function, "__GI_");
     return text_starts(function, "runtime.mallocgc") || text_is_any(function + strspn(function, "_"), of_libc);
 }
 

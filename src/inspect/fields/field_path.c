@@ -43,11 +43,10 @@ const char *field_path_text(const struct field_path *p, char out[FIELD_PATH_TEXT
 {
     *out = '\0';
     for (const struct field_step *s = p->step; s < p->step + p->steps; s++) {
-        const size_t used = strlen(out);
         if (s->is_key)
-            snprintf(out + used, FIELD_PATH_TEXT - used, s->is_quoted ? "[\"%s\"]" : "[%s]", s->text);
+            text_appendf(out, FIELD_PATH_TEXT, s->is_quoted ? "[\"%s\"]" : "[%s]", s->text);
         else
-            snprintf(out + used, FIELD_PATH_TEXT - used, "%s%s", used ? "." : "", s->text);
+            text_appendf(out, FIELD_PATH_TEXT, "%s%s", *out ? "." : "", s->text);
     }
     return out;
 }
@@ -87,7 +86,7 @@ static bool is_key(struct reader *r, struct value key, const char *wanted)
 
     struct buffer text = {0};
     value_text(r, key, KEY_ELEMENTS, &text);
-    const bool is_equal = text.length == strlen(wanted) && !memcmp(text.data, wanted, text.length);
+    const bool is_equal = text_bytes_are(text.data, text.length, wanted);
     free(text.data);
     return is_equal;
 }

@@ -255,7 +255,7 @@ static void collection_write(struct sampler *s, struct value v, unsigned depth, 
     if (has_keys && !depth && length <= KEYS_MOST)
         entries_read(s, v, is_watched);
     if (has_keys || !is_watched) {
-        snprintf(size, sizeof size, "{%" PRIu64 " element%s}", length, length == 1 ? "" : "s");
+        snprintf(size, sizeof size, "{%" PRIu64 " element%s}", length, text_plural(length));
         text_append(out, size);
         return;
     }

@@ -1,14 +1,12 @@
 #include "graph/namer_text.h"
 
-#include <ctype.h>
-
 #include "syntax/scan.h"
 #include "util/text.h"
 #include "values/expr.h"
 
 static bool is_letter(char c)
 {
-    return isalnum((unsigned char)c) || c == '_' || c & 0x80;
+    return text_is_in_word(c) || c & 0x80;
 }
 
 static bool is_one_of(char c, const char *set)

@@ -34,7 +34,7 @@ static const char *without_prefix(const char *name)
         name += 2;
     if (islower((unsigned char)name[0]) && isupper((unsigned char)name[1]))
         name++;
-    return text_starts(name, "raft_") ? name + strlen("raft_") : name;
+    return text_without(name, "raft_");
 }
 
 /* The shortest name wins, so LEADER is not PRE_LEADER or LEADER_TRANSFER. */

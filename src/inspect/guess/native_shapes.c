@@ -35,7 +35,7 @@ static const struct catalog_item *global_of(const struct catalog *c, const struc
     const size_t length = expr_name_length(f->path);
     for (size_t i = 0; i < c->globals; i++) {
         const struct catalog_item *g = &c->global[i];
-        if (strlen(g->name) == length && !strncmp(g->name, f->path, length))
+        if (text_bytes_are(f->path, length, g->name))
             return g;
     }
     return NULL;

@@ -34,7 +34,7 @@ static bool is_derived(const char *name)
     static const char *const names[] = {"fmt", "clone", "eq", "ne", "hash", "cmp", "partial_cmp", "from", "into"};
     const size_t length = strcspn(name, "<");
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        if (strlen(names[i]) == length && !strncmp(name, names[i], length))
+        if (text_bytes_are(name, length, names[i]))
             return true;
     }
     return *name == '{' || text_starts(name, "serialize") || text_starts(name, "encode");
@@ -115,7 +115,7 @@ static bool was_tried(const struct choice *c, const struct type *t)
 {
     const size_t length = strcspn(t->name, "<");
     for (size_t i = 0; c->tried && *c->tried[i]; i++) {
-        if (strlen(c->tried[i]) == length && !strncmp(c->tried[i], t->name, length))
+        if (text_bytes_are(t->name, length, c->tried[i]))
             return true;
     }
     return false;

@@ -1,5 +1,4 @@
 /* Binds a probe file to a program: finds its places and types, and checks every statement in a dry run. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -153,7 +152,7 @@ static bool checks_disable(struct nodes *n, unsigned checks, const struct drd_er
         checks |= CHECK_COMMITS;
     for (size_t i = 1; i < sizeof names / sizeof *names; i++) {
         if (checks & ~b->disabled & 1u << i)
-            snprintf(list + strlen(list), sizeof list - strlen(list), "%s%s", *list ? ", " : "", names[i]);
+            text_appendf(list, sizeof list, "%s%s", *list ? ", " : "", names[i]);
     }
     const bool hides_violations = checks & (CHECK_LOG | CHECK_ROLES | CHECK_COMMITS);
     if (*list && !b->file->versions)

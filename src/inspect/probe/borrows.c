@@ -8,6 +8,7 @@
 
 #include "probe/statements.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define GUARD_FRAME UINT64_MAX /* A guard outlasts the function that first writes through it. */
@@ -467,7 +468,7 @@ void borrows_assume_guard(struct action *a, uint32_t thread)
 static int by_frame(const void *left, const void *right)
 {
     const struct usual_borrow *a = left, *b = right;
-    return (a->frame < b->frame) - (a->frame > b->frame);
+    return NUMBER_ORDER(b->frame, a->frame);
 }
 
 /* A skipped function has its frame where it had it before. The outermost one that is still there has the borrow. */

@@ -10,6 +10,7 @@
 
 #include "probe/nodes.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 struct lives {
@@ -147,7 +148,7 @@ static int by_birth(const void *left, const void *right)
     const struct life *a = *(struct life *const *)left, *b = *(struct life *const *)right;
     if (a->process->start != b->process->start)
         return a->process->start < b->process->start ? -1 : 1;
-    return (a->born > b->born) - (a->born < b->born);
+    return NUMBER_ORDER(a->born, b->born);
 }
 
 /* A server was removed from a group of several processes, and is added again. Lives are sorted by their processes, so

@@ -8,6 +8,7 @@
 #include "store/own_probes.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
+#include "util/text.h"
 
 #define WORD 8
 #define CALL 0xe8
@@ -111,7 +112,7 @@ static bool runtime_find(struct finder *f)
 static const struct variable *argument_find(const struct site *site, const char *name, size_t length)
 {
     for (const struct variable *v = site->variable; v < site->variable + site->variables; v++)
-        if (!v->is_result && !v->is_escaped && strlen(v->name) == length && !strncmp(v->name, name, length))
+        if (!v->is_result && !v->is_escaped && text_bytes_are(name, length, v->name))
             return v;
     return NULL;
 }

@@ -167,15 +167,10 @@ static const char *entry_term(const char *own_term, struct type *entry)
     return name;
 }
 
-static bool ends_with(const char *name, const char *end)
-{
-    return strlen(name) >= strlen(end) && !strcasecmp(name + strlen(name) - strlen(end), end);
-}
-
 static bool has_number(const struct type *t, const char *ending)
 {
     for (size_t i = 0; i < t->fields; i++) {
-        if (ends_with(t->field[i].name, ending) && is_number(t->field[i].type))
+        if (text_ends_caseless(t->field[i].name, ending) && is_number(t->field[i].type))
             return true;
     }
     return false;
@@ -459,7 +454,7 @@ static void field_add(struct walk *w, const struct nesting *in, const struct typ
     type_costs_add(in, &field);
     if (w->reach->term && !in->depth) {
         const enum meaning m = field.kind == FIELD_ENTRIES ? MEANS_LOG : MEANS_TERM;
-        const bool is_shared = field.kind == FIELD_NUMBER && ends_with(f->name, w->reach->term);
+        const bool is_shared = field.kind == FIELD_NUMBER && text_ends_caseless(f->name, w->reach->term);
         if (!field.cost[m] && (is_shared || m == MEANS_LOG))
             field.cost[m] = TYPE_COST + (m == MEANS_TERM && strcasecmp(f->name, w->reach->term) != 0);
     }

@@ -514,8 +514,7 @@ static bool begin(void *context, struct session *s, struct program *program, con
     b->mode = n->mode[process - n->run->process];
     if (!binding_make(n, program, &why)) {
         if (b->file->versions)
-            snprintf(why.message + strlen(why.message), sizeof why.message - strlen(why.message),
-                     " (the file was written for %s)", b->file->versions);
+            text_appendf(why.message, sizeof why.message, " (the file was written for %s)", b->file->versions);
         if (!n->misfit.exit_code)
             n->misfit = why;
         nodes_give_up(n, "the nodes in %.60s: %s", text_base_name(process->exe), why.message);

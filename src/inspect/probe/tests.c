@@ -81,12 +81,10 @@ void tests_destroy(struct tests *t)
         sites_fini(&t->hook[i]);
     for (size_t i = 0; i < t->count; i++)
         free(t->test[i]);
-    for (size_t i = 0; i < t->origin.capacity; i++)
-        free(t->origin.slot[i].value);
     free(t->test);
     map_fini(&t->by_address);
     map_fini(&t->by_task);
-    map_fini(&t->origin);
+    map_free(&t->origin);
     free(t);
 }
 

@@ -265,7 +265,7 @@ static void excerpt_read(const json_t *object, struct excerpts *all)
     x->visit.process = (uint32_t)number_get(object, "process");
     x->visit.task = number_get(object, "task");
     x->step = number_get(object, "step");
-    x->has_replayed = json_is_true(json_object_get(object, "replayed"));
+    x->has_replayed = jr_bool(object, "replayed");
     place_read(object, &x->place);
     place_read(json_object_get(object, "caller"), &x->caller);
     place_read(json_object_get(object, "test"), &x->test);

@@ -7,6 +7,7 @@
 
 #include "syntax/scan.h"
 #include "util/alloc.h"
+#include "util/text.h"
 #include "values/expr.h"
 
 /* A file whose comments and literals are blank. It ends before the line of the place. */
@@ -26,8 +27,7 @@ static const char *const exit_words[] = {"break", "continue", "return", "goto", 
 
 static bool is_word(const char *at, const char *word)
 {
-    const size_t length = syntax_word_length(at);
-    return length == strlen(word) && !strncmp(at, word, length);
+    return text_bytes_are(at, syntax_word_length(at), word);
 }
 
 static const char *exit_word(const char *at)

@@ -1,7 +1,6 @@
 #include "source/files.h"
 
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "program/owner.h"
@@ -12,6 +11,7 @@
 #include "store/source_digests.h"
 #include "trace/record.h"
 #include "util/consulted.h"
+#include "util/file.h"
 #include "util/git.h"
 #include "util/text.h"
 #include "util/textfile.h"
@@ -50,9 +50,8 @@ static bool is_source(const char *file)
 
 static bool is_file(const char *path)
 {
-    struct stat status;
     consulted_file(path);
-    return !stat(path, &status) && S_ISREG(status.st_mode);
+    return file_is_regular(path);
 }
 
 static bool exists(const char *path)

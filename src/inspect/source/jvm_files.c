@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "util/consulted.h"
+#include "util/file.h"
 #include "util/text.h"
 
 #define MODULE_DEPTH 4 /* folders between the root and a module */
@@ -52,12 +53,11 @@ static void folders_visit(struct lookup *l, const char *folder, unsigned depth,
 static void sources_visit(struct lookup *l, const char *folder, unsigned depth)
 {
     char path[PATH_MAX];
-    struct stat status;
     folders_visit(l, folder, depth, sources_visit);
     if (depth || text_ends(folder, "/resources") || snprintf(path, sizeof path, "%s/%s", folder, l->file) >= PATH_MAX)
         return;
     consulted_file(path);
-    if (!stat(path, &status) && S_ISREG(status.st_mode) && !l->found++)
+    if (file_is_regular(path) && !l->found++)
         text_copy(path, l->out, PATH_MAX);
 }
 

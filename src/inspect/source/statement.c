@@ -45,7 +45,7 @@ static void tokens_read(struct tokens *t, enum syntax_language language, const c
 
 static bool token_is(const struct tokens *t, size_t i, const char *text)
 {
-    return i < t->end && t->item[i].length == strlen(text) && !strncmp(t->item[i].start, text, strlen(text));
+    return i < t->end && text_bytes_are(t->item[i].start, t->item[i].length, text);
 }
 
 /* A short function may have its head on the line of its statement, as in `f() { g(); }`. */

@@ -184,9 +184,8 @@ static const char *last_name(const char *operand)
 static const char *operand_next(const char *line, const char *from, const char *operand)
 {
     for (const char *at = strstr(from, operand); at; at = strstr(at + 1, operand)) {
-        const bool begins = at == line || !(isalnum((unsigned char)at[-1]) || strchr("_.", at[-1]));
-        const char after = at[strlen(operand)];
-        if (begins && !isalnum((unsigned char)after) && after != '_')
+        const bool begins = at == line || !(text_is_in_word(at[-1]) || at[-1] == '.');
+        if (begins && !text_is_in_word(at[strlen(operand)]))
             return at;
     }
     return NULL;

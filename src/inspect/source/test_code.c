@@ -65,8 +65,7 @@ static bool rust_marks(const char *path, unsigned wanted, const char *module)
         char *line = strsep(&rest, "\n");
         const size_t own = strspn(line, " \t");
         const char *text = line + own;
-        for (size_t end = strlen(line); end > own && line[end - 1] == ' ';)
-            line[--end] = '\0';
+        text_trim_end(line + own, " ");
         if (!is_inside && is_test_attribute(text)) {
             is_inside = true;
             indent = own;

@@ -9,6 +9,7 @@
 #include "states/cursor.h"
 #include "store/derived.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define REPORT_FACT "states"
@@ -64,13 +65,6 @@ static void process_list(struct check *c, const struct store_process *process)
     cursor_close(cursor);
 }
 
-static int by_event(const void *left, const void *right)
-{
-    const uint64_t a = *(const uint64_t *)left;
-    const uint64_t b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
-}
-
 /* The events of a process's moments that are wanted and have no image, in ascending order. */
 static size_t events_wanted(const struct check *c, const struct store_process *process, uint64_t **event)
 {
@@ -84,7 +78,7 @@ static size_t events_wanted(const struct check *c, const struct store_process *p
         }
     }
     if (count)
-        qsort(*event, count, sizeof **event, by_event);
+        qsort(*event, count, sizeof **event, number_order);
     return count;
 }
 
@@ -322,9 +316,8 @@ static void fields_report(struct check *c, enum states_gap_kind kind, enum ancho
             if (f->is_initial || is_waiting || !fits || map_get(named, (uintptr_t)a) ||
                 (kind == STATES_LOST && !is_lost(f)))
                 continue;
-            const size_t used = strlen(names);
             if (count++ < FIELDS_NAMED)
-                snprintf(names + used, sizeof names - used, "%s%.70s", used ? ", " : "", strchr(f->kind, ' ') + 1);
+                text_appendf(names, sizeof names, "%s%.70s", *names ? ", " : "", strchr(f->kind, ' ') + 1);
             map_put(named, (uintptr_t)a, c);
         }
     }
@@ -492,8 +485,8 @@ static void stamp_make(const struct states_request *r, char *out, size_t size)
 static struct states_report *report_load(const struct states_request *r, const char *stamp)
 {
     char *text = store_fact_text(r->run.store, REPORT_FACT);
-    struct states_report *report =
-        text && !strncmp(text, stamp, strlen(stamp)) ? states_report_parse(text + strlen(stamp)) : NULL;
+    const char *stored = text_after(text, stamp);
+    struct states_report *report = stored ? states_report_parse(stored) : NULL;
     free(text);
     if (!report || !r->explains)
         return report;

@@ -5,6 +5,7 @@
 
 #include "states/check.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define STAMP_TOLERANCE 1000 /* ns: a log store may round the time of an entry */
 
@@ -15,7 +16,7 @@ struct log_overlap {
 
 static bool entries_equal(const struct applied_entry *a, const struct applied_entry *b)
 {
-    const uint64_t distance = a->appended > b->appended ? a->appended - b->appended : b->appended - a->appended;
+    const uint64_t distance = number_distance(a->appended, b->appended);
     return a->digest == b->digest && (!a->appended || !b->appended || distance < STAMP_TOLERANCE);
 }
 

@@ -7,6 +7,7 @@
 #include "states/image.h"
 #include "store/mask.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/secret_value.h"
 #include "util/text.h"
 
@@ -19,7 +20,7 @@ int label_compare(const struct label *a, const struct label *b)
 {
     const int order = a->text && b->text ? memcmp(a->text, b->text, a->length < b->length ? a->length : b->length) : 0;
     if (order || a->length != b->length)
-        return order ? order : (a->length > b->length) - (a->length < b->length);
+        return order ? order : NUMBER_ORDER(a->length, b->length);
     return (int)a->kind - (int)b->kind;
 }
 
@@ -209,7 +210,7 @@ void item_text(const struct item *item, const struct path *path, struct store *s
         text_quote(text, item->count, out, size);
         free(text);
     } else if (item->shape >= ITEM_SEQUENCE) {
-        snprintf(out, size, "{%" PRIu32 " element%s}", item->count, item->count == 1 ? "" : "s");
+        snprintf(out, size, "{%" PRIu32 " element%s}", item->count, text_plural(item->count));
     } else if (item->shape == ITEM_NIL) {
         text_copy("nil", out, size);
     } else { /* Its fields may hold anything, and they do not differ. */

@@ -6,6 +6,7 @@
 
 #include "states/walk.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define STEPS_PER_CHECK 100000 /* of SQLite's virtual machine */
 #define CHECKS_MOST 10000
@@ -133,7 +134,7 @@ static char *file_name(struct walk *w, struct value db)
         !value_field(w->reader, connector, "driver", &driver) || !value_settle(w->reader, driver, &driver) ||
         !strcasestr(driver.type->name, "sqlite") || !value_bytes(w->reader, name, &text, &length))
         return NULL;
-    text += strncmp(text, "file:", 5) ? 0 : 5;
+    text = text_without(text, "file:");
     while (!strncmp(text, "./", 2) || !strncmp(text, "//", 2))
         text += *text == '.' ? 2 : 1;
     return xstrndup(text, strcspn(text, "?"));

@@ -10,6 +10,7 @@
 #include "replay/stack.h"
 #include "store/mask.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define XMM_AT 160
 
@@ -38,7 +39,7 @@ static bool is_visible(const struct tracer *t, const struct task *task)
 static int by_number(const void *a, const void *b)
 {
     const struct tracer_thread *x = a, *y = b;
-    return (x->number > y->number) - (x->number < y->number);
+    return NUMBER_ORDER(x->number, y->number);
 }
 
 size_t tracer_threads(struct tracer *t, const struct tracer_thread **threads)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define NODES_MOST 256 /* of one expression, which bounds the recursion too */
 
@@ -360,7 +361,7 @@ static bool compare(struct reader *r, struct value a, struct value b, int *order
         if (!value_bytes(r, a, &text[0], &length[0]) || !value_bytes(r, b, &text[1], &length[1]))
             return false;
         *order = memcmp(text[0], text[1], length[0] < length[1] ? length[0] : length[1]);
-        *order = *order ? *order : (length[0] > length[1]) - (length[0] < length[1]);
+        *order = *order ? *order : NUMBER_ORDER(length[0], length[1]);
         return true;
     }
     for (int i = 0; i < 2; i++) {
@@ -379,7 +380,7 @@ static bool compare(struct reader *r, struct value a, struct value b, int *order
             return false;
         }
     }
-    *order = (number[0] > number[1]) - (number[0] < number[1]);
+    *order = NUMBER_ORDER(number[0], number[1]);
     return true;
 }
 

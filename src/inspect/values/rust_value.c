@@ -60,7 +60,7 @@ struct value rust_name_of(struct reader *r, struct value v)
 
 const char *rust_short_name(const char *name, size_t *length)
 {
-    name += text_starts(name, "PhantomData<") ? strlen("PhantomData<") : 0;
+    name = text_without(name, "PhantomData<");
     const char *end = name + strcspn(name, "<>");
     const char *colon = memrchr(name, ':', (size_t)(end - name));
     name = colon ? colon + 1 : name;

@@ -127,8 +127,7 @@ static bool is_whole_name(const char *mangled, const char *at, size_t length)
 
 static bool is_whole_word(const char *text, const char *at, size_t length)
 {
-    const bool begins = at == text || !(isalnum((unsigned char)at[-1]) || at[-1] == '_');
-    return begins && !(isalnum((unsigned char)at[length]) || at[length] == '_');
+    return (at == text || !text_is_in_word(at[-1])) && !text_is_in_word(at[length]);
 }
 
 static bool has_path(const char *text, const char *path, size_t length,

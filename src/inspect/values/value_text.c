@@ -1,6 +1,5 @@
 /* Values and problems as text. */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -317,15 +316,6 @@ bool value_text(struct reader *r, struct value v, size_t most, struct buffer *ou
 
 /* ---- problems ---- */
 
-__attribute__((format(printf, 3, 4))) static void append(char *out, size_t size, const char *format, ...)
-{
-    const size_t used = strlen(out);
-    va_list args;
-    va_start(args, format);
-    vsnprintf(out + used, size - used, format, args);
-    va_end(args);
-}
-
 void names_suggest(const char *wanted, const char *const *names, size_t count, char *out, size_t size)
 {
     const char *chosen[SUGGESTED];
@@ -342,9 +332,9 @@ void names_suggest(const char *wanted, const char *const *names, size_t count, c
     }
     free(distance);
     for (size_t i = 0; i < found; i++)
-        append(out, size, "%s%s%s", i ? ", " : "; did you mean ", chosen[i], i + 1 == found ? "?" : "");
+        text_appendf(out, size, "%s%s%s", i ? ", " : "; did you mean ", chosen[i], i + 1 == found ? "?" : "");
     for (size_t i = 0; !found && count <= LISTED && i < count; i++)
-        append(out, size, "%s%s", i ? ", " : "; there are ", names[i]);
+        text_appendf(out, size, "%s%s", i ? ", " : "; there are ", names[i]);
 }
 
 void type_field_names(struct type *t, const char ***names, size_t *count, int depth)
@@ -377,7 +367,7 @@ void problem_text(const struct reader *r, char *out, size_t size)
     } else if (r->problem == PROBLEM_NEVER) {
         snprintf(out, size, "the comparison is never true: %s has no such value", type);
         for (size_t i = 0; r->problem_type && i < r->problem_type->fields; i++)
-            append(out, size, "%s%s", i ? ", " : "; it has ", r->problem_type->field[i].name);
+            text_appendf(out, size, "%s%s", i ? ", " : "; it has ", r->problem_type->field[i].name);
     } else if (r->problem == PROBLEM_TYPE) {
         snprintf(out, size, "not possible with %s", type);
     } else if (r->problem == PROBLEM_FIELD && r->problem_type && r->problem_type->lacks_definition) {

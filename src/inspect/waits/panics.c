@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/json_read.h"
 #include "waits/waits.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -210,12 +211,12 @@ static bool panics_load(struct panics *all, struct store *s, const char *key)
     for (size_t i = 0; i < json_array_size(list) && i < PANICS_MOST; i++) {
         const json_t *object = json_array_get(list, i);
         struct rust_panic *p = ARRAY_ADD(all->item, all->count);
-        *p = (struct rust_panic){.event = (uint64_t)json_integer_value(json_object_get(object, "event")),
-                                 .thread = (uint32_t)json_integer_value(json_object_get(object, "thread")),
-                                 .tid = (uint32_t)json_integer_value(json_object_get(object, "tid")),
-                                 .line = (unsigned)json_integer_value(json_object_get(object, "line"))};
-        text_copy(json_string_value(json_object_get(object, "file")) ?: "", p->file, sizeof p->file);
-        text_copy(json_string_value(json_object_get(object, "message")) ?: "", p->message, sizeof p->message);
+        *p = (struct rust_panic){.event = jr_uint(object, "event"),
+                                 .thread = (uint32_t)jr_uint(object, "thread"),
+                                 .tid = (uint32_t)jr_uint(object, "tid"),
+                                 .line = (unsigned)jr_uint(object, "line")};
+        jr_text_copy(object, "file", p->file, sizeof p->file);
+        jr_text_copy(object, "message", p->message, sizeof p->message);
         p->frames = waits_frames_read(object, p->frame, PANIC_FRAMES);
     }
     json_decref(list);

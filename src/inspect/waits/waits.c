@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/search.h"
 #include "waits/waits_inspection.h"
 #include "util/alloc.h"
 
@@ -39,7 +40,7 @@ struct sample {
 static int by_id(const void *a, const void *b)
 {
     const struct goroutine *x = a, *y = b;
-    return (x->id > y->id) - (x->id < y->id);
+    return NUMBER_ORDER(x->id, y->id);
 }
 
 static void sample_take(struct inspection *in, struct sample *last, struct moment at)

@@ -8,6 +8,7 @@
 #include "cause/cause.h"
 #include "trace/delay.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "verdict/conclusion.h"
 
@@ -19,7 +20,7 @@ static int by_time(const void *left, const void *right)
         return a->time < b->time ? -1 : 1;
     if (a->hold.process != b->hold.process)
         return a->hold.process < b->hold.process ? -1 : 1;
-    return (a->event > b->event) - (a->event < b->event);
+    return NUMBER_ORDER(a->event, b->event);
 }
 
 static struct run_hold hold_of(const struct trace_event *event)

@@ -9,6 +9,7 @@
 #include "log/problem.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "util/units.h"
 
@@ -336,7 +337,7 @@ static int by_time(const void *left, const void *right)
     const struct key_event *a = left, *b = right;
     if (a->time != b->time)
         return a->time < b->time ? -1 : 1;
-    return (a->incident[0] > b->incident[0]) - (a->incident[0] < b->incident[0]);
+    return NUMBER_ORDER(a->incident[0], b->incident[0]);
 }
 
 static void choose_rows(struct ranking *r, struct key_events *out)

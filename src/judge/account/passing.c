@@ -72,8 +72,7 @@ static void compare_inputs(const struct inputs *inputs, enum inputs_rank worst, 
             return;
         if (!i && d->kind != INPUTS_DREW)
             text_copy(d->event[1], out->event, sizeof out->event);
-        text_copy(i ? "; " : "", out->text + used, sizeof out->text - used);
-        text_copy(text, out->text + strlen(out->text), sizeof out->text - strlen(out->text));
+        text_appendf(out->text, sizeof out->text, "%s%s", i ? "; " : "", text);
     }
 }
 

@@ -8,6 +8,7 @@
 #include "protocol/key_entry.h"
 #include "util/alloc.h"
 #include "util/map.h"
+#include "util/search.h"
 
 struct difference {
     bool is_found;
@@ -18,7 +19,7 @@ static int position_order(const struct disk_change *x, const struct disk_change 
 {
     if (x->revision != y->revision)
         return x->revision < y->revision ? -1 : 1;
-    return (x->step > y->step) - (x->step < y->step);
+    return NUMBER_ORDER(x->step, y->step);
 }
 
 /* Whether `d` must hold a change that `other` has. */

@@ -1,6 +1,8 @@
 /* Compares the logs, entry by entry. Logs may differ in uncommitted entries; everything else must agree. */
 #include "autopsy/check.h"
 
+#include "util/search.h"
+
 /* The lowest index from `index` on that both logs hold; 0: none. */
 static uint64_t next_common(const struct disk *x, const struct disk *y, uint64_t index)
 {
@@ -127,7 +129,7 @@ static int log_order(const struct disk *x, const struct disk *y)
 {
     if (x->last_term != y->last_term)
         return x->last_term < y->last_term ? -1 : 1;
-    return (x->last > y->last) - (x->last < y->last);
+    return NUMBER_ORDER(x->last, y->last);
 }
 
 static uint64_t best_of(const struct autopsy *a, uint64_t set)

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "log/quote.h"
 #include "util/alloc.h"
@@ -43,9 +42,8 @@ static bool is_state(const char *key)
 {
     static const char *const endings[] = {"index", "term", "pid",  "revision", "offset",      "time", "took",
                                           "free",  "sha",  "date", "version",  "initialized", "-id",  "_id"};
-    const size_t length = strlen(key);
     for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
-        if (length >= strlen(endings[i]) && !strcasecmp(key + length - strlen(endings[i]), endings[i]))
+        if (text_ends_caseless(key, endings[i]))
             return true;
     }
     return false;

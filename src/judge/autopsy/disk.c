@@ -10,6 +10,7 @@
 #include "util/map.h"
 #include "protocol/walk.h"
 #include "util/alloc.h"
+#include "util/monotonic.h"
 #include "util/search.h"
 #include "util/text.h"
 
@@ -361,9 +362,7 @@ static bool files_read(struct reading *r, struct walk *w, struct drd_error *e)
 /* A write in the same tick of the kernel's clock would leave the file's time as it is. */
 static void clock_tick_await(const struct listing *l)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    if (llabs(now.tv_sec * 1000000000LL + now.tv_nsec - l->written) < CLOCK_TICK_NS)
+    if (llabs((int64_t)clock_ns(CLOCK_REALTIME) - l->written) < CLOCK_TICK_NS)
         nanosleep(&(struct timespec){.tv_nsec = CLOCK_TICK_NS}, NULL);
 }
 

@@ -5,6 +5,7 @@
 #include "autopsy/check.h"
 #include "autopsy/log_files.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define NAMES_SHOWN 10
@@ -42,7 +43,7 @@ static int by_group(const void *a, const void *b)
         return left->is_main ? -1 : 1;
 
     const int order = strcmp(group_of(left), group_of(right));
-    return order ? order : (left->input > right->input) - (left->input < right->input);
+    return order ? order : NUMBER_ORDER(left->input, right->input);
 }
 
 static bool has_logs(const struct autopsy_input *input)

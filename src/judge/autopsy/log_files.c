@@ -11,6 +11,8 @@
 #include "log/time.h"
 #include "results/prefix.h"
 #include "util/alloc.h"
+#include "util/file.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define FILES_MOST 16         /* that are read of one directory; the latest count */
@@ -82,9 +84,8 @@ static void see_time(void *context, const struct lines *lines, const char *line)
 
 void log_files_add(struct log_files *all, const char *path)
 {
-    struct stat st;
     struct log_file f = {.path = xstrdup(path), .given = all->count};
-    gzFile in = !stat(path, &st) && S_ISREG(st.st_mode) ? gzopen(path, "rbe") : NULL; /* a pipe is read only once */
+    gzFile in = file_is_regular(path) ? gzopen(path, "rbe") : NULL; /* a pipe is read only once */
     if (in)
         lines_read(in, PIECE, see_time, &f, &(bool){false});
     *ARRAY_ADD(all->item, all->count) = f;
@@ -114,7 +115,7 @@ static int by_time(const void *left, const void *right)
         return a->first > b->first ? 1 : -1;
     if (a->series)
         return text_version_order(&b->path, &a->path);
-    return (a->given > b->given) - (a->given < b->given);
+    return NUMBER_ORDER(a->given, b->given);
 }
 
 static int by_series_and_time(const void *left, const void *right)
@@ -152,8 +153,7 @@ void log_files_find(struct log_files *all, const char *root, const char *node)
     char *pattern = xasprintf("%s/{,log/,logs/}*.{log,out,err}{,.gz,[-.][0-9]*}", escaped);
     glob(pattern, GLOB_BRACE, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
-        struct stat st;
-        if (stat(found.gl_pathv[i], &st) || !S_ISREG(st.st_mode))
+        if (!file_is_regular(found.gl_pathv[i]))
             continue;
         log_files_add(all, found.gl_pathv[i]);
         all->item[all->count - 1].series = series_of(found.gl_pathv[i], node);

@@ -30,10 +30,9 @@ static const char *const finding_columns[] = {"tkind",        "bproblem",    "tn
 static bool table_read(struct autopsy_table *t, struct store *run, const char *name, const char *const *column)
 {
     char sql[400] = "SELECT ";
-    size_t used = strlen(sql);
     for (t->column = column; column[t->columns]; t->columns++)
-        used += (size_t)snprintf(sql + used, sizeof sql - used, "%s%s", t->columns ? "," : "", column[t->columns] + 1);
-    snprintf(sql + used, sizeof sql - used, " FROM %s ORDER BY rowid LIMIT %d", name, ROWS_MAX);
+        text_appendf(sql, sizeof sql, "%s%s", t->columns ? "," : "", column[t->columns] + 1);
+    text_appendf(sql, sizeof sql, " FROM %s ORDER BY rowid LIMIT %d", name, ROWS_MAX);
 
     sqlite3_stmt *select = NULL;
     size_t cells = 0;

@@ -8,6 +8,7 @@
 #include "autopsy/log_files.h"
 #include "util/alloc.h"
 #include "util/map.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define FILES_MOST 20000 /* of one node */
@@ -117,7 +118,7 @@ static int by_family(const void *left, const void *right)
     const struct tree_file *y = right;
     const int order = strcmp(x->family, y->family);
     if (order || x->node != y->node)
-        return order ? order : (x->node > y->node) - (x->node < y->node);
+        return order ? order : NUMBER_ORDER(x->node, y->node);
     return strverscmp(x->name, y->name);
 }
 

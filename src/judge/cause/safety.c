@@ -14,6 +14,7 @@
 #include "raft/attribution.h"
 #include "util/alloc.h"
 #include "util/installed.h"
+#include "util/text.h"
 #include "verdict/grade_words.h"
 
 #define SHARED_TOLD 5 /* nodes of one process that are told by name */
@@ -101,7 +102,7 @@ static void gap_unfounded(struct verdict *v)
     char doubt[GRADE_WORDS];
     if (m->unfoundeds)
         verdict_gap_add(v, GAP_UNFOUNDED_RULES, "DRD left out %zu step%s that may break a rule of Raft, because %s",
-                        m->unfoundeds, m->unfoundeds == 1 ? "" : "s",
+                        m->unfoundeds, text_plural(m->unfoundeds),
                         grade_doubt(raft_break_doubts(m, m->unfounded), doubt));
 }
 
@@ -151,19 +152,19 @@ static void gap_late(struct verdict *v)
 /* Names of the nodes that share a process: "1, 2 and 3". */
 static void members_write(const struct raft_shared *shared, uint32_t process, char *out, size_t size)
 {
-    size_t used = 0, told = 0, all = 0;
+    size_t told = 0, all = 0;
     *out = '\0';
     for (size_t i = 0; i < shared->members; i++)
         all += shared->member[i].process == process;
-    for (size_t i = 0; i < shared->members && told < SHARED_TOLD && used < size; i++) {
+    for (size_t i = 0; i < shared->members && told < SHARED_TOLD; i++) {
         if (shared->member[i].process != process)
             continue;
         const char *before = told == 0 ? "" : told + 1 == all ? " and " : ", ";
-        used += (size_t)snprintf(out + used, size - used, "%s%.24s", before, shared->member[i].id);
+        text_appendf(out, size, "%s%.24s", before, shared->member[i].id);
         told++;
     }
-    if (told < all && used < size)
-        snprintf(out + used, size - used, " and others");
+    if (told < all)
+        text_appendf(out, size, " and others");
 }
 
 static void gap_shared(struct verdict *v)

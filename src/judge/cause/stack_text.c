@@ -94,8 +94,7 @@ size_t stack_text_read(const char *text, struct replay_frame *out, size_t most)
     const char *previous = "";
     array_split(copy);
     for (char *line; (line = strsep(&rest, "\n")); previous = line) {
-        for (size_t length = strlen(line); length && strchr(BLANKS, line[length - 1]);)
-            line[--length] = '\0';
+        text_trim_end(line, BLANKS);
         struct replay_frame one;
         if (*line && line_read(line, previous, &one, &is_python) && one.line)
             *ARRAY_ADD(frame, frames) = one;

@@ -7,6 +7,7 @@
 #include "cause/stack_text.h"
 #include "drd/drd.h"
 #include "protocol/state_places.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define STEP_EVENTS 50 /* between a message and the write that it causes, or that it passes on */
@@ -27,11 +28,6 @@ struct sought {
     uint32_t role; /* of the node at that event */
     uint64_t node; /* 0: the process has no other node */
 };
-
-static uint64_t distance(const struct state_change *c, uint64_t event)
-{
-    return c->shown > event ? c->shown - event : event - c->shown;
-}
 
 static enum anchor_field field_of(const struct state_change *c)
 {
@@ -54,7 +50,7 @@ static bool has_wrong_value(const struct sought *s, const struct state_change *c
     case ANCHOR_ROLE: return c->term == b->term && c->role == (b->class == RAFT_T22 ? DRD_CANDIDATE : DRD_LEADER);
     case ANCHOR_COMMIT: return c->shown == s->event || (commit < b->index && b->index <= c->index);
     default:
-        if (distance(c, s->event) > STEP_EVENTS) /* An index is written again and again. */
+        if (number_distance(c->shown, s->event) > STEP_EVENTS) /* An index is written again and again. */
             return false;
         if (c->kind == RAFT_FACT_TRUNCATE)
             return c->index + 1 == b->index || (b->class == RAFT_T10 && c->index < b->index);
@@ -84,7 +80,8 @@ static const struct state_change *change_find(const struct state_changes *all, c
         if (s->node && c->node != s->node)
             continue;
         const enum fit fit = fit_of(s, c, commit, role);
-        const bool is_nearer = found && fit == *best && distance(c, s->event) < distance(found, s->event);
+        const bool is_nearer =
+            found && fit == *best && number_distance(c->shown, s->event) < number_distance(found->shown, s->event);
         if (fit > *best || is_nearer) {
             found = c;
             *best = fit;

@@ -226,7 +226,7 @@ static int row_order(const void *a, const void *b)
         return x->line < y->line ? -1 : 1;
     if (x->is_statement != y->is_statement)
         return x->is_statement ? -1 : 1;
-    return (x->address > y->address) - (x->address < y->address);
+    return NUMBER_ORDER(x->address, y->address);
 }
 
 /* A macro such as TEST defines several functions in one line. The largest is most likely the one with the body. */
@@ -236,7 +236,7 @@ static int function_order(const void *a, const void *b)
     const struct declaration *y = b;
     if (x->line != y->line)
         return x->line < y->line ? -1 : 1;
-    return x->size != y->size ? (x->size > y->size) - (x->size < y->size) : strcmp(x->name, y->name);
+    return x->size != y->size ? NUMBER_ORDER(x->size, y->size) : strcmp(x->name, y->name);
 }
 
 static bool is_in_template(const struct file_table *t, unsigned line)

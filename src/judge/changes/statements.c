@@ -33,8 +33,7 @@ static void lines_split(struct source *s, char *code)
     *ARRAY_ADD(s->line, s->lines) = (struct source_line){.text = ""};
     for (char *rest = code, *text; (text = strsep(&rest, "\n"));) {
         struct source_line line = {text + strspn(text, BLANKS), .offset = (size_t)(text - code)};
-        for (size_t end = strlen(text); end && strchr(BLANKS, text[end - 1]);)
-            text[--end] = '\0';
+        text_trim_end(text, BLANKS);
         for (const char *c = text; *c; c++)
             line.opened += (*c == '{') - (*c == '}');
         *ARRAY_ADD(s->line, s->lines) = line;
@@ -87,8 +86,7 @@ static bool is_only_brackets(const char *text)
 /* Code on its other side belongs to another case, or may not be compiled. */
 static bool is_barrier(const char *text)
 {
-    const size_t length = syntax_word_length(text);
-    const bool is_case = length == strlen("case") && text_starts(text, "case");
+    const bool is_case = text_bytes_are(text, syntax_word_length(text), "case");
     return (*text == '#' && text[1] != '[') || is_case || text_starts(text, "default:");
 }
 

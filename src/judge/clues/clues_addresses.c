@@ -21,7 +21,7 @@ bool clue_next_address(const char **text, char out[FLOW_ADDRESS_MAX])
         const size_t length = (size_t)(colon - host);
         const size_t port = strspn(colon + 1, DIGITS);
         const bool is_numeric = length >= strlen("1.1.1.1") && strspn(host, DIGITS ".") == length;
-        const bool is_local = length == strlen("localhost") && !strncmp(host, "localhost", length);
+        const bool is_local = text_bytes_are(host, length, "localhost");
         if (!port || port > strlen("65535") || length > strlen("255.255.255.255") || !(is_numeric || is_local))
             continue;
         snprintf(out, FLOW_ADDRESS_MAX, "%.*s", (int)(length + 1 + port), host);

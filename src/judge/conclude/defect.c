@@ -140,13 +140,9 @@ static bool follows_outside_error(const struct failure_item *item)
         return false;
 
     const char *value = strstr(item->message, ": ");
-    for (const char *const *error = errors; *error; error++)
-        if (text_ends(item->message, *error) || (value && strcasestr(value, *error)))
-            return true;
-    for (const char *const *error = rust_errors; item->panic && value && *error; error++)
-        if (strstr(value, *error))
-            return true;
-    return false;
+    if (text_ends_any(item->message, errors))
+        return true;
+    return value && (text_mentions_any(value, errors) || (item->panic && text_has_any(value, rust_errors)));
 }
 
 static bool may_have_got_nil(const struct failure_item *item, const struct replay_frame *entry)

@@ -99,7 +99,7 @@ static void former_names_keep(struct conclusion *c, struct store *s)
 static void own_file_set(struct probe_request *r, struct own_probes *own)
 {
     own_probes_find(r->store, own);
-    r->name = own->name + (strncmp(own->name, PROBED_GUESSED, strlen(PROBED_GUESSED)) ? 0 : strlen(PROBED_GUESSED));
+    r->name = text_without(own->name, PROBED_GUESSED);
     r->text = own->text;
     if (r->text && probe_text_check(r->name, r->text, NULL) && !probe_has_file(r, PROBE_NEEDS_NODES, NULL))
         r->text = NULL;

@@ -123,7 +123,7 @@ struct place {
 static int by_value(const void *a, const void *b)
 {
     const struct place *x = a, *y = b;
-    return x->value != y->value ? (x->value < y->value ? -1 : 1) : x->at < y->at ? -1 : x->at > y->at;
+    return NUMBER_ORDER(x->value, y->value) ?: NUMBER_ORDER(x->at, y->at);
 }
 
 static struct place *places(const uint64_t *v, size_t n)

@@ -9,6 +9,7 @@
 #include "diff/align.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 enum lane { LANE_LIFE, LANE_FAULT, LANE_ELECTION, LANE_TERM, LANE_LOG, LANE_COMMIT, LANE_APPLY, LANE_CLIENT, LANE_RESULT, LANE_SNAPSHOT,
@@ -560,7 +561,7 @@ static int by_rank(const void *a, const void *b)
         return x->matters ? -1 : 1;
     if (x->rank != y->rank)
         return x->rank < y->rank ? -1 : 1;
-    return x->since != y->since ? (x->since < y->since ? -1 : 1) : strcmp(x->title, y->title);
+    return NUMBER_ORDER(x->since, y->since) ?: strcmp(x->title, y->title);
 }
 
 /* Where a lane stands among the others: where it begins to differ. */

@@ -5,7 +5,6 @@
  * step, has the same inputs. */
 #include "diff/inputs.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 
 #include "diff/input_list.h"
@@ -78,23 +77,11 @@ static void pair_equal_inputs(struct inputs *in)
 
 /* ---- ranks ---- */
 
-static bool has_word(const char *text, const char *word)
-{
-    const size_t length = strlen(word);
-    for (const char *at = text; length && (at = strstr(at, word)); at += length) {
-        bool continues_left = at > text && (isalnum((unsigned char)at[-1]) || at[-1] == '_');
-        bool continues_right = isalnum((unsigned char)at[length]) || at[length] == '_';
-        if (!continues_left && !continues_right)
-            return true;
-    }
-    return false;
-}
-
 /* getenv(3) leaves no trace in a recording, but a script that reads a variable names it. */
 static bool is_named_in_script(const struct input_list *list, const char *variable)
 {
     for (const struct input *in = list->input; in < list->input + list->count; in++) {
-        if ((in->type == INPUT_FILE || in->type == INPUT_COMMAND) && has_word(in->text, variable))
+        if ((in->type == INPUT_FILE || in->type == INPUT_COMMAND) && text_has_word(in->text, variable))
             return true;
     }
     return false;

@@ -123,9 +123,8 @@ static void quote(const char *text, size_t from, char out[INPUTS_QUOTED])
 static void quote_arguments(const struct lines *l, char out[INPUTS_QUOTED])
 {
     char joined[2 * INPUTS_QUOTED] = "";
-    size_t used = 0;
-    for (size_t i = l->from; i < l->to && used < sizeof joined; i++)
-        used += (size_t)snprintf(joined + used, sizeof joined - used, "%s ", *l->shown[i] ? l->shown[i] : "''");
+    for (size_t i = l->from; i < l->to; i++)
+        text_appendf(joined, sizeof joined, "%s ", *l->shown[i] ? l->shown[i] : "''");
     quote(joined, 0, out);
 }
 

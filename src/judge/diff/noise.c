@@ -69,12 +69,12 @@ char *noise_variable_as_given(const char *entry)
                {"LSAN_OPTIONS=", "detect_leaks=0"},
                {"OPENSSL_ia32cap=", NULL}};
     for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
-        if (strncmp(entry, own[i].name, strlen(own[i].name)) != 0)
+        const char *value = text_after(entry, own[i].name);
+        if (!value)
             continue;
         if (!own[i].added)
             return NULL;
 
-        const char *value = entry + strlen(own[i].name);
         const size_t length = strlen(own[i].added);
         while (!strncmp(value, own[i].added, length) && strchr(" :", value[length]))
             value += length + (value[length] != '\0');

@@ -11,6 +11,7 @@
 #include "store/own_probes.h"
 #include "raft/lives.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define STRANGERS_MOST 1024 /* Ids come from messages, which may be damaged. */
@@ -59,7 +60,7 @@ size_t diff_run_peer(const struct diff_run *r, size_t node, const char *id)
 
 bool diff_node_is(const struct diff_node *n, const char *name)
 {
-    return text_is(n->name, name) || (text_starts(n->name, name) && n->name[strlen(name)] == '/');
+    return text_is(n->name, name) || text_is_below(n->name, name);
 }
 
 static const char *short_name_or(const struct diff_run *r, size_t node, const char *otherwise)
@@ -411,7 +412,7 @@ void diff_run_see(void *run, const struct raft_observation *seen)
 static int by_end(const void *a, const void *b)
 {
     const struct store_process *x = a, *y = b;
-    return x->end < y->end ? -1 : x->end > y->end;
+    return NUMBER_ORDER(x->end, y->end);
 }
 
 void diff_run_init(struct diff_run *r, const struct store_process *process, size_t processes,

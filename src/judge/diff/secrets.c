@@ -1,6 +1,5 @@
 #include "diff/secrets.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,7 +23,7 @@ static void add(struct secrets *s, const char *value, size_t length)
     if (length < VALUE_LEAST || s->count == SECRETS_MOST)
         return;
     for (size_t i = 0; i < s->count; i++) {
-        if (strlen(s->value[i]) == length && !memcmp(s->value[i], value, length))
+        if (text_bytes_are(value, length, s->value[i]))
             return;
     }
     *ARRAY_ADD(s->value, s->count) = xstrndup(value, length);
@@ -69,7 +68,7 @@ static size_t known_length(const struct secrets *s, const char *text)
 
 static bool is_in_name(char c)
 {
-    return isalnum((unsigned char)c) || c == '_' || c == '-';
+    return text_is_in_word(c) || c == '-';
 }
 
 /* The length of the value at `at`, if a secret name comes before it. */

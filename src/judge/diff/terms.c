@@ -17,7 +17,7 @@ struct led {
 static int by_term(const void *a, const void *b)
 {
     const struct led *x = a, *y = b;
-    return x->term != y->term ? (x->term < y->term ? -1 : 1) : x->leader < y->leader ? -1 : x->leader > y->leader;
+    return NUMBER_ORDER(x->term, y->term) ?: NUMBER_ORDER(x->leader, y->leader);
 }
 
 /* The terms that were led and by whom, ascending; a term with two leaders twice. */

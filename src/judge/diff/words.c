@@ -194,7 +194,7 @@ void diff_words(const struct diff_run *r, const struct diff_event *event, uint32
     default: raft_words(r, event, where, out, size);
     }
     if (event->is_unseen)
-        snprintf(out + strlen(out), size - strlen(out), " (inferred)");
+        text_appendf(out, size, " (inferred)");
 }
 
 /* What tells two events apart whose words are equal. */

@@ -239,10 +239,9 @@ static void race_parts(struct parts *p, const struct failure_race *race)
 static void test_name_restore(const char *test, char *who, size_t size)
 {
     const size_t length = strcspn(test, "/[( ");
-    const size_t used = strlen(who);
     const bool has_digit = strcspn(test, "0123456789") < length;
     if (isalpha((unsigned char)*test) && has_digit && strncmp(who, test, length) != 0)
-        snprintf(who + used, size - used, " (%.*s)", (int)length, test);
+        text_appendf(who, size, " (%.*s)", (int)length, test);
 }
 
 static void item_parts(struct parts *p, const struct subject *n)
@@ -307,9 +306,8 @@ static bool is_last_line(const struct failure_item *item)
 /* A rule that was broken for certain tells two bugs apart that one check of a test finds. */
 static void rule_append(const struct raft_break *b, char *out, size_t size)
 {
-    size_t used = strlen(out);
     if (b)
-        snprintf(out + used, size - used, "%s%s %s", used ? ", " : "", raft_classes[b->class].id, b->shape);
+        text_appendf(out, size, "%s%s %s", *out ? ", " : "", raft_classes[b->class].id, b->shape);
 }
 
 /* Who failed, if no test has a name. An error message belongs to the program that printed it. A last line may be a

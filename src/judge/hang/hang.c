@@ -294,10 +294,9 @@ static void deadlock_name(const struct deadlock *d, enum type_parameters paramet
                  *held ? " held " : "", held);
     }
     qsort(part, d->members, sizeof *part, by_text);
-    size_t used = strlen(all);
     for (size_t i = 0; i < d->members; i++)
         if (!i || strcmp(part[i], part[i - 1]) != 0)
-            used += (size_t)snprintf(all + used, sizeof all - used, "; %.359s", part[i]);
+            text_appendf(all, sizeof all, "; %.359s", part[i]);
 
     fingerprint_make_long(all, "DEADLOCK", out);
 }

@@ -166,9 +166,8 @@ struct fault_sentence fault_story_say(const struct fault_story *s, const struct 
     if (!complaint)
         return w;
 
-    const size_t used = strlen(w.text);
     char *quote = text_visible(complaint->text, strlen(complaint->text), COMPLAINT_SHOWN);
-    snprintf(w.text + used, sizeof w.text - used, "; %s then logged \"%s\"", complaint->process->node, quote);
+    text_appendf(w.text, sizeof w.text, "; %s then logged \"%s\"", complaint->process->node, quote);
     free(quote);
     conclusion_name_event(s->run, complaint->at.process, complaint->at.sequence, w.event, sizeof w.event);
     return w;

@@ -177,7 +177,7 @@ static enum claim_evidence needed_heading_add(const struct promise_inquiry *q, s
         promise_lead_add(q->promise, CLAIM_PROVED, "", "the failure needs %s:", faults);
     else
         promise_lead_add(q->promise, CLAIM_SEEN, "", "it did not recur in %u rerun%s without %s:", reruns,
-                         reruns == 1 ? "" : "s", faults);
+                         text_plural(reruns), faults);
     return is_proved ? CLAIM_PROVED : CLAIM_SEEN;
 }
 
@@ -224,7 +224,7 @@ static bool proof_add(const struct promise_inquiry *q)
         p->is_reduced = inside->are_needed;
         promise_lead_add(p, CLAIM_POSSIBLE, "", "%s %zu fault%s inside the process (see FAULTS)",
                          inside->are_needed ? "in this run, the failure needs" : "DRD injected", inside->faults,
-                         inside->faults == 1 ? "" : "s");
+                         text_plural(inside->faults));
         return true;
     }
 
@@ -277,13 +277,11 @@ static void actions_add(const struct promise_inquiry *q)
     char list[PROMISE_LEAD_TEXT] = "";
     for (size_t i = 0; i < count; i++) {
         char time[TEXT_MAX];
-        const size_t used = strlen(list);
         const char *node = last[i]->line.node;
-        snprintf(list + used, sizeof list - used, "%s%s%s%s (%s%s)", i ? ", " : "", last[i]->line.name,
-                 *node ? " on " : "", node, text_short_duration(log->broken->time - last[i]->time, time),
-                 i ? "" : " earlier");
+        text_appendf(list, sizeof list, "%s%s%s%s (%s%s)", i ? ", " : "", last[i]->line.name, *node ? " on " : "", node,
+                     text_short_duration(log->broken->time - last[i]->time, time), i ? "" : " earlier");
     }
-    promise_lead_add(q->promise, CLAIM_POSSIBLE, "", "the last action%s: %s", count == 1 ? "" : "s", list);
+    promise_lead_add(q->promise, CLAIM_POSSIBLE, "", "the last action%s: %s", text_plural(count), list);
 }
 
 /* ---- the node that made no progress ---- */

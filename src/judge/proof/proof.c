@@ -131,7 +131,7 @@ static void trials_get(struct proof *p, const json_t *list)
         struct proof_trial *t = &p->trial[p->trials++];
         jr_text_copy(one, "option", t->option, sizeof t->option);
         jr_text_copy(one, "text", t->text, sizeof t->text);
-        t->decision = json_is_true(json_object_get(one, "decision"));
+        t->decision = jr_bool(one, "decision");
         t->changed = count_get(one, "changed");
         t->unchanged = count_get(one, "unchanged");
     }
@@ -162,7 +162,7 @@ static bool proof_get(struct proof *p, const char *text)
     json_t *object = json_loads(text, 0, NULL);
     p->state = state_get(object);
     p->times = number(object, "times");
-    p->stopped = json_is_true(json_object_get(object, "stopped"));
+    p->stopped = jr_bool(object, "stopped");
     jr_text_copy(object, "cause", p->cause, sizeof p->cause);
     jr_text_copy(object, "fingerprint", p->fingerprint, sizeof p->fingerprint);
     trials_get(p, json_object_get(object, "tried"));

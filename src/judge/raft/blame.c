@@ -9,6 +9,7 @@
 #include "raft/parts.h"
 #include "store/redact.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 /* Beyond that, a run that does nothing but fight for one index. */
 #define EVENTS_MAX 4096
@@ -99,11 +100,10 @@ static bool has_acknowledged(void *context, const char *id)
 static void counted_add(struct counting *c, const char *id)
 {
     struct blame_event *e = c->event;
-    size_t used = strlen(e->counted);
     if (!has_acknowledged(c, id))
         return;
     e->count++;
-    snprintf(e->counted + used, sizeof e->counted - used, "%s%s", used ? ", " : "", step_peer(c->step, id));
+    text_appendf(e->counted, sizeof e->counted, "%s%s", *e->counted ? ", " : "", step_peer(c->step, id));
 }
 
 /* As the rules count (rules/commit.c): by the configuration in force, else among all that were ever heard of. */

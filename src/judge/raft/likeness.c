@@ -11,6 +11,7 @@
 #include "raft/properties.h"
 #include "util/alloc.h"
 #include "util/map.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define NEVER UINT64_MAX
@@ -387,7 +388,7 @@ static int by_term_and_moment(const void *one, const void *other)
         return a->cluster < b->cluster ? -1 : 1;
     if (a->term != b->term)
         return a->term < b->term ? -1 : 1;
-    return (a->joined > b->joined) - (a->joined < b->joined);
+    return NUMBER_ORDER(a->joined, b->joined);
 }
 
 static struct tally elections_count(struct raft_conduct *all, const struct raft_model *m)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 /* A process without a name that is one node. */
@@ -27,7 +28,7 @@ static int by_process(const void *a, const void *b)
 {
     const uint32_t x = ((const struct server *)a)->process->number;
     const uint32_t y = ((const struct server *)b)->process->number;
-    return (x > y) - (x < y);
+    return NUMBER_ORDER(x, y);
 }
 
 static struct server *server_find(const struct servers *all, uint32_t process)

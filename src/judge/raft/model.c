@@ -674,7 +674,6 @@ void raft_model_finish(struct raft_model *m)
 
 void raft_model_bound(struct raft_model *m, unsigned most, const char *what)
 {
-    const size_t used = strlen(m->bounds);
     if (!strstr(m->bounds, what))
-        snprintf(m->bounds + used, sizeof m->bounds - used, "%s%u %s", used ? ", " : "", most, what);
+        text_appendf(m->bounds, sizeof m->bounds, "%s%u %s", *m->bounds ? ", " : "", most, what);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define FAULT_SLACK_NS 100000000u /* between a fault and the exit or start that it causes */
 
@@ -28,7 +29,7 @@ static int by_group_and_start(const void *one, const void *other)
         return a->group < b->group ? -1 : 1;
     if (a->start != b->start)
         return a->start < b->start ? -1 : 1;
-    return (a > b) - (a < b);
+    return NUMBER_ORDER(a, b);
 }
 
 static void periods_init(struct periods *all, const struct raft_groups *groups)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/search.h"
 
 struct page {
     uint64_t number; /* index / PAGE_CELLS */
@@ -122,7 +123,7 @@ void pages_keep(struct pages *p, uint64_t first, uint64_t last)
 static int page_order(const void *a, const void *b)
 {
     const struct page *pa = *(struct page *const *)a, *pb = *(struct page *const *)b;
-    return (pa->number > pb->number) - (pa->number < pb->number);
+    return NUMBER_ORDER(pa->number, pb->number);
 }
 
 void pages_drop(struct pages *p, bool (*gone)(void *context, uint64_t first, void *cells), void *context)

@@ -242,8 +242,7 @@ void short_names_event(const struct short_names *names, const char *node, const 
                        uint64_t sequence, char *out, size_t size)
 {
     const struct short_name *n = find_node(names, node);
-    const bool is_inside =
-        n && (n->process == p->number || (text_starts(node, p->node) && node[strlen(p->node)] == '/'));
+    const bool is_inside = n && (n->process == p->number || text_is_below(node, p->node));
     if (!is_inside)
         n = find_node(names, p->node);
     if (n)

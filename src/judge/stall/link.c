@@ -65,7 +65,7 @@ static bool has_time_limit(const char *text)
             const char *unit = number + strspn(number, "0123456789. ");
             const size_t length = strspn(unit, "abcdefghijklmnopqrstuvwxyz");
             for (size_t u = 0; isdigit((unsigned char)*number) && u < sizeof units / sizeof *units; u++) {
-                if (length == strlen(units[u]) && !strncmp(unit, units[u], length))
+                if (text_bytes_are(unit, length, units[u]))
                     return true;
             }
         }
@@ -168,8 +168,7 @@ void links_store(const struct conclusion *c, struct store *s)
         return;
 
     for (const struct stall *stall = all->item; stall < all->item + all->count; stall++) {
-        const size_t used = strlen(text);
-        snprintf(text + used, sizeof text - used, "%s=%s ", stall_kind_id(stall), link_id(stall->link) ?: "none");
+        text_appendf(text, sizeof text, "%s=%s ", stall_kind_id(stall), link_id(stall->link) ?: "none");
     }
     derived_replace(s, DERIVED_NONE, NULL, 0, LINKS_FACT, text, NULL);
 }

@@ -9,6 +9,7 @@
 #include "simulate/simulate.h"
 #include "stall/stall_inquiry.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "verdict/conclusion.h"
 
@@ -567,7 +568,7 @@ static int by_length(const void *a, const void *b)
 {
     const uint64_t x = length_of(a);
     const uint64_t y = length_of(b);
-    return (x < y) - (x > y);
+    return NUMBER_ORDER(y, x);
 }
 
 /* The longest stalls, without their causes: a healthy run is not read twice. */
@@ -713,7 +714,7 @@ static int by_outage(const void *a, const void *b)
 {
     const struct stall_window x = outage_of(a);
     const struct stall_window y = outage_of(b);
-    return (x.to - x.from < y.to - y.from) - (x.to - x.from > y.to - y.from);
+    return NUMBER_ORDER(y.to - y.from, x.to - x.from);
 }
 
 /* After a stop signal, a leader may step down long before it exits. A crash is no restart. */

@@ -6,6 +6,7 @@
 
 #include "raft/lookalike.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 struct logs_cell logs_cell_of(const struct raft_cell *cell)
 {
@@ -104,7 +105,7 @@ bool logs_table_has_conflict(const struct logs_table *t)
 static int by_name(const void *left, const void *right, void *names)
 {
     const size_t a = *(const size_t *)left, b = *(const size_t *)right;
-    return strverscmp(step_node_name(names, (int)a), step_node_name(names, (int)b)) ?: (a > b) - (a < b);
+    return strverscmp(step_node_name(names, (int)a), step_node_name(names, (int)b)) ?: NUMBER_ORDER(a, b);
 }
 
 size_t *logs_node_order(const struct raft_model *model)

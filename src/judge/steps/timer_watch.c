@@ -9,6 +9,7 @@
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/map.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "util/units.h"
 
@@ -75,7 +76,7 @@ struct timer_watch {
 
 static bool is_near(uint64_t a, uint64_t b)
 {
-    return MAX(a, b) - MIN(a, b) <= SLACK;
+    return number_distance(a, b) <= SLACK;
 }
 
 static struct waiter *waiter_of(struct timer_watch *w, uint32_t thread)

@@ -373,7 +373,7 @@ void verdict_evidence(struct verdict *v, struct evidence_counter *counter)
     if (inferred)
         verdict_gap_add(v, GAP_INFERRED_LOGS,
                         "the log%s of %zu node%s only inferred from messages, so the real logs may differ%s",
-                        inferred == 1 ? "" : "s", inferred, inferred == 1 ? " was" : "s were",
+                        text_plural(inferred), inferred, inferred == 1 ? " was" : "s were",
                         checked_may_be_own_raft(v) ? own_advice : "");
     if (!evidence->applies)
         verdict_gap_add(v, GAP_STATES,

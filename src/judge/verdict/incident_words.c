@@ -368,7 +368,7 @@ static void put_file_change(struct words *w, const char *verb)
     if (!w->is_plural)
         put_path(w, w->first->text);
     if (w->first->kind == INCIDENT_FILE_TRUNCATED && w->count == 1)
-        fprintf(w->out, " to %s byte%s", text_count(w->bytes, count, sizeof count), w->bytes == 1 ? "" : "s");
+        fprintf(w->out, " to %s byte%s", text_count(w->bytes, count, sizeof count), text_plural(w->bytes));
 }
 
 static void put_unsynced(struct words *w)

@@ -187,6 +187,6 @@ void verdict_step_name(const struct verdict *v, const struct raft_witness *w, ch
         verdict_short_event(v, w, name, size);
     } else if (protocol && text_is(protocol, PROBED_PROTOCOL)) {
         verdict_short_event(v, w, name, size);
-        snprintf(name + strlen(name), size - strlen(name), ".%u", (unsigned)w->part);
+        text_appendf(name, size, ".%u", (unsigned)w->part);
     }
 }

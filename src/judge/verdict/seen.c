@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "util/text.h"
@@ -56,11 +55,10 @@ const char *sight_words(unsigned sight, const char *last, char out[SIGHT_WORDS])
         if (!(sight & name->bit))
             continue;
         sight &= ~(unsigned)name->bit;
-        const size_t used = strlen(out);
-        if (used && !sight)
-            snprintf(out + used, SIGHT_WORDS - used, " %s %s", last, name->words);
+        if (*out && !sight)
+            text_appendf(out, SIGHT_WORDS, " %s %s", last, name->words);
         else
-            snprintf(out + used, SIGHT_WORDS - used, "%s%s", used ? ", " : "", name->words);
+            text_appendf(out, SIGHT_WORDS, "%s%s", *out ? ", " : "", name->words);
     }
     return out;
 }

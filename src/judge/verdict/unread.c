@@ -201,7 +201,7 @@ void verdict_unread(struct verdict *v, const struct protocol_unread *u)
     char *reason;
     size_t size;
     FILE *out = xopen_memstream(&reason, &size);
-    fprintf(out, "%s message%s between ", text_count(sum.messages, count, sizeof count), sum.messages == 1 ? "" : "s");
+    fprintf(out, "%s message%s between ", text_count(sum.messages, count, sizeof count), text_plural(sum.messages));
     names_write(&sum, out);
     fputs(" in a protocol that DRD cannot read", out);
     if (looks[sum.look].words)

@@ -305,7 +305,7 @@ static int by_event(const void *one, const void *other)
 {
     const struct fact_anchor *a = one, *b = other;
     return number_order(&a->at.sequence, &b->at.sequence)
-               ?: number_order(&a->at.order, &b->at.order) ?: (a->origin > b->origin) - (a->origin < b->origin);
+               ?: number_order(&a->at.order, &b->at.order) ?: NUMBER_ORDER(a->origin, b->origin);
 }
 
 void anchors_bind(struct anchors *a, struct why_graph *g)

@@ -15,11 +15,10 @@
 
 const char *why_values_text(const struct named_values *values, char out[WHY_TEXT])
 {
-    size_t used = 0;
     *out = '\0';
-    for (const struct named_value *v = values->value; v < values->value + values->count && used < WHY_TEXT; v++) {
-        used += (size_t)snprintf(out + used, WHY_TEXT - used, "%s%s%s%s%s%s%s", used ? ", " : "", v->name,
-                                 *v->name ? " = " : "", v->text, *v->was ? " (was " : "", v->was, *v->was ? ")" : "");
+    for (const struct named_value *v = values->value; v < values->value + values->count; v++) {
+        text_appendf(out, WHY_TEXT, "%s%s%s%s%s%s%s", *out ? ", " : "", v->name, *v->name ? " = " : "", v->text,
+                     *v->was ? " (was " : "", v->was, *v->was ? ")" : "");
     }
     return out;
 }
@@ -185,12 +184,11 @@ static void listed_row_print(const struct why_answer *a, size_t i, FILE *out, bo
         text_plain(text_base_name(r->place.file), out);
         fprintf(out, "%s\n", term_code(color, TERM_PLAIN));
     }
-    size_t used = strlen(details_text(r, details));
+    details_text(r, details);
     if (r->times > 1)
-        used +=
-            (size_t)snprintf(details + used, sizeof details - used, "%s(%" PRIu64 " times)", used ? " " : "", r->times);
+        text_appendf(details, sizeof details, "%s(%" PRIu64 " times)", *details ? " " : "", r->times);
     if (r->folded)
-        snprintf(details + used, sizeof details - used, "%s(+%u)", used ? " " : "", r->folded);
+        text_appendf(details, sizeof details, "%s(+%u)", *details ? " " : "", r->folded);
     source_print(r->text, details, fprintf(out, "%-3zu %*s%4u| ", i + 1, indent, "", r->place.line), out, color);
 }
 

@@ -18,7 +18,7 @@ static bool has_name(const char *whole, const char *name)
     if (!text_ends(whole, name))
         return false;
     const char *start = whole + strlen(whole) - strlen(name);
-    return start == whole || (!isalnum((unsigned char)start[-1]) && start[-1] != '_');
+    return start == whole || !text_is_in_word(start[-1]);
 }
 
 static void line_answer(struct why_graph *g, const struct call_level *at, uint32_t op, struct why_answer *a)
@@ -69,7 +69,7 @@ static struct named_value value_find(struct why_graph *g, const struct call_leve
 static uint32_t value_field_find(struct why_graph *g, const struct call_level *at, const struct named_value *v)
 {
     char member[FIELD_NAME], location[FIELD_NAME];
-    const char *name = field_member(text_starts(v->name, "len(") ? v->name + strlen("len(") : v->name);
+    const char *name = field_member(text_without(v->name, "len("));
     snprintf(member, sizeof member, "%.*s", (int)expr_name_length(name), name);
     const bool is_field = op_accesses_field(g->graph, v->op) && !namer_is_map_size(g->namer, v->op);
     if (!is_field || !namer_location(g->namer, v->op, location, sizeof location))

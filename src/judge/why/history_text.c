@@ -83,7 +83,7 @@ void why_history_print(const struct why_history *h, FILE *out, bool color)
         if (*r->heading)
             line_print("    ", r->heading, "", out);
         if (r->skipped)
-            fprintf(out, "    ... %" PRIu64 " more change%s\n", r->skipped, r->skipped == 1 ? "" : "s");
+            fprintf(out, "    ... %" PRIu64 " more change%s\n", r->skipped, text_plural(r->skipped));
         access_print(&s, r, i + 1);
     }
     if (*h->value)

@@ -209,13 +209,11 @@ static void answer_make(struct omission *o)
     }
 
     const struct goal *goal = o->goals ? not_rows_add(o) ?: o->goal : NULL;
-    const size_t used = strlen(a->title);
     if (goal && goal->line->line && o->verb) {
         char deed[FIELD_NAME];
         snprintf(deed, sizeof deed, "%s%s", o->value ? "set it to " : o->verb, o->value ?: "");
-        snprintf(a->title + used, sizeof a->title - used,
-                 goal->hops ? " %s:%u would wake the code to %s." : " %s:%u would %s.",
-                 text_base_name(goal->line->file), goal->line->line, deed);
+        text_appendf(a->title, sizeof a->title, goal->hops ? " %s:%u would wake the code to %s." : " %s:%u would %s.",
+                     text_base_name(goal->line->file), goal->line->line, deed);
     }
     if (!o->since && g->from > 1)
         why_note(a, "DRD followed the last %" PRIu64 " events; --events N goes further back.", g->until - g->from);

@@ -467,8 +467,7 @@ void not_arrivals_note(const struct omission *o)
         if (received[type])
             text_count(received[type], count, sizeof count);
         if (received[type] || is_awaited)
-            snprintf(text + strlen(text), sizeof text - strlen(text), "%s%s %s", *text ? ", " : "", count,
-                     raft_type_name(type));
+            text_appendf(text, sizeof text, "%s%s %s", *text ? ", " : "", count, raft_type_name(type));
     }
     if (has_messages && o->subject->node >= 0)
         why_note(o->answer, "Meanwhile DRD saw %s receive %s.", o->who, *text ? text : "no Raft message");

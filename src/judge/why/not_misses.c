@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "why/not.h"
 
@@ -205,7 +206,7 @@ static int miss_order(const void *one, const void *other)
         return a->also_passed - b->also_passed;
     if (a->turn.distance != b->turn.distance)
         return a->turn.distance < b->turn.distance ? -1 : 1;
-    return (a->op < b->op) - (a->op > b->op);
+    return NUMBER_ORDER(b->op, a->op);
 }
 
 static void misses_choose(struct misses *m)

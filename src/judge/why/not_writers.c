@@ -238,7 +238,7 @@ static size_t naming_length(const char *text, const char *value)
         const char *start = at, *end = at + strlen(value);
         while (start > text && isalnum((unsigned char)start[-1]))
             start--;
-        if (!isalnum((unsigned char)*end) && *end != '_')
+        if (!text_is_in_word(*end))
             return (size_t)(end - start);
     }
     return 0;

@@ -3,6 +3,7 @@
 
 #include "store/workload_index.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "why/messages.h"
 #include "why/obstacles.h"
@@ -23,18 +24,13 @@ struct hop {
     size_t top;    /* the depth of that function; 0: the hop has only copies of structs */
 };
 
-static uint64_t distance(uint64_t a, uint64_t b)
-{
-    return a > b ? a - b : b - a;
-}
-
 /* The main operand of a computation is the one that is closer to the result. */
 static size_t main_input(const struct graph *g, const struct op *o)
 {
     if (o->kind != OP_COMPUTE || !o->input[1])
         return 0;
-    const uint64_t first = distance(graph_op(g, o->input[0])->value, o->value);
-    return !o->input[0] || distance(graph_op(g, o->input[1])->value, o->value) < first;
+    const uint64_t first = number_distance(graph_op(g, o->input[0])->value, o->value);
+    return !o->input[0] || number_distance(graph_op(g, o->input[1])->value, o->value) < first;
 }
 
 static bool carries_value(const struct op *o)

@@ -6,6 +6,8 @@
 
 #include "raft/rules/database.h"
 
+#include "util/search.h"
+
 /* 0 unless the index is known to be in no log. A node that is alone may apply an entry before it writes it. */
 static uint64_t log_end_before(const struct step *s, uint64_t index)
 {
@@ -68,11 +70,6 @@ static void agreement_note(struct database *d, const struct point *p)
         d->resumed = (struct point){0};
 }
 
-static uint64_t distance(const struct point *a, const struct point *b)
-{
-    return a->index > b->index ? a->index - b->index : b->index - a->index;
-}
-
 /* The closest point of another node that contradicts `p`, or NULL. */
 static const struct point *compare(struct step *s, struct databases *all, struct database *own, const struct point *p)
 {
@@ -85,7 +82,8 @@ static const struct point *compare(struct step *s, struct databases *all, struct
             const struct point *other = &d->point[i];
             if (other->tear)
                 continue;
-            if (contradict(p, other) && (!found || distance(p, other) < distance(p, found)))
+            if (contradict(p, other) &&
+                (!found || number_distance(p->index, other->index) < number_distance(p->index, found->index)))
                 found = other;
             if (agree(p, other)) {
                 agreement_note(own, p);
