@@ -14,13 +14,11 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/uio.h>
-#include <time.h>
 
 #include "store/fault_stall.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/map.h"
-#include "util/monotonic.h"
 
 #define SYNC_LEAST (500 * 1000ull)
 #define SYNC_SPREAD (2 * MILLISECOND)
@@ -267,13 +265,9 @@ static long fetch(struct machine *m, struct task *t)
 {
     struct io_event event[128];
     long found = 0, most = t->arg[2] < 128 ? t->arg[2] : 128;
-    struct timespec ts;
-    uint64_t after = NEVER;
-    if (t->arg[4]) {
-        if (!user_get(m, t, &ts, t->arg[4], sizeof ts))
-            return -EFAULT;
-        after = timespec_ns(ts);
-    }
+    uint64_t after;
+    if (!user_span(m, t, t->arg[4], &after))
+        return -EFAULT;
     for (struct operation *o = operations; o && found < most; o = o->next)
         if (o->context == (uint64_t)t->arg[0] && o->at <= machine_now(m))
             event[found++] = o->event;

@@ -127,6 +127,14 @@ static void root_begin(struct follow *f, struct lane *l, const struct start *s)
     steps_begin(m);
 }
 
+static void kept_commit(struct lane *l)
+{
+    buffer_add(&l->done, l->kept.data, l->kept.length);
+    l->events += l->kept_events;
+    l->kept.length = 0;
+    l->kept_events = 0;
+}
+
 /* The program before is no more, and so are its other threads. */
 static void exec_end(struct follow *f, struct lane *before)
 {
@@ -141,10 +149,7 @@ static void exec_end(struct follow *f, struct lane *before)
     }
     keep->number = 0;
     keep->tid = p->pid;
-    buffer_add(&before->done, before->kept.data, before->kept.length);
-    before->events += before->kept_events;
-    before->kept.length = 0;
-    before->kept_events = 0;
+    kept_commit(before);
     before->execing = false;
     before->execed = true;
     before->process = NULL;
@@ -220,10 +225,7 @@ static bool apply_vfork(struct follow *f, struct lane *l, const struct trace_eve
     if (event->field[0] > 0)
         ok = vfork_replay(f, l, process_make(f, l->process, (uint32_t)event->field[0], 0));
     l->in_vfork = false;
-    buffer_add(&l->done, l->kept.data, l->kept.length);
-    l->events += l->kept_events;
-    l->kept.length = 0;
-    l->kept_events = 0;
+    kept_commit(l);
     return ok;
 }
 
@@ -291,10 +293,7 @@ static bool record_keep(struct follow *f, struct lane *l, const struct trace_eve
         return true;
     }
     l->execing = false; /* EXEC_FAILED, or an image has been mapped */
-    buffer_add(&l->done, l->kept.data, l->kept.length);
-    l->events += l->kept_events;
-    l->kept.length = 0;
-    l->kept_events = 0;
+    kept_commit(l);
     return true;
 }
 
@@ -376,7 +375,7 @@ bool follow_ready(struct follow *f, struct lane *l)
         return event->field[0] == SIGPIPE || event->field[0] < 1 || event->field[0] > 64 || ((t->pending | t->process->pending) & SIGNAL_BIT(event->field[0]));
     if (event->code == TRACE_CONNECTION)
         return connection_ready(f, l, event);
-    return event->code < 0 || call_ready(f, l, t, event);
+    return event->code < 0 || call_ready(f, t, event);
 }
 
 /* A program begins when those have written down that they started it who did; a child is waited for that has more to tell. */

@@ -474,10 +474,9 @@ static bool child_has_ended(struct follow *f, const struct trace_event *event)
     return stranger_is_done(f, p); /* a program that was not recorded */
 }
 
-bool call_ready(struct follow *f, struct lane *l, struct task *t, const struct trace_event *event)
+bool call_ready(struct follow *f, struct task *t, const struct trace_event *event)
 {
     size_t here;
-    (void)l;
     switch (event->code) {
     case SYS_read: case SYS_readv: case SYS_recvfrom: case SYS_recvmsg: {
         const struct file *file = event->result >= 0 ? file_of(t, event->argument[0]) : NULL;

@@ -98,7 +98,7 @@ void follow_lane_over(struct follow *f, struct lane *l);
 bool follow_is_glue(struct follow *f, struct lane *l); /* does its next record belong to its last one? */
 
 /* follow_call.c */
-bool call_ready(struct follow *f, struct lane *l, struct task *t, const struct trace_event *event);
+bool call_ready(struct follow *f, struct task *t, const struct trace_event *event);
 bool call_apply(struct follow *f, struct lane *l, struct task *t, const struct trace_event *event);
 void call_entered(struct task *t, const struct trace_event *event);
 bool connection_ready(struct follow *f, struct lane *l, const struct trace_event *event);

@@ -14,7 +14,6 @@
 #include <time.h>
 
 #include "trace/numbers.h"
-#include "util/monotonic.h"
 
 /* Where a word is that processes may share, whatever its address in each: file and place in it, as proc_pid_maps(5) tells.
  * 0: it is private. */
@@ -105,19 +104,14 @@ void futex_wake_word(struct machine *m, struct process *p, uint64_t word)
 /* Relative for FUTEX_WAIT, a moment for the others. */
 static bool deadline_of(struct machine *m, struct task *t, int command, uint64_t *after)
 {
-    struct timespec ts;
-    *after = NEVER;
-    if (!t->arg[3])
-        return true;
-    if (!user_get(m, t, &ts, t->arg[3], sizeof ts))
+    if (!user_span(m, t, t->arg[3], after))
         return false;
-    uint64_t when = timespec_ns(ts), now = machine_now(m);
-    if (command != FUTEX_WAIT) {
-        now = t->arg[1] & FUTEX_CLOCK_REALTIME || command == FUTEX_LOCK_PI ? machine_day(m, t->process) : now;
-        when = when > now ? when - now : 0;
+    if (t->arg[3] && command != FUTEX_WAIT) {
+        const bool is_realtime = t->arg[1] & FUTEX_CLOCK_REALTIME || command == FUTEX_LOCK_PI;
+        const uint64_t now = is_realtime ? machine_day(m, t->process) : machine_now(m);
+        *after = *after > now ? *after - now : 0;
         t->asked = machine_now(m);
     }
-    *after = when;
     return true;
 }
 

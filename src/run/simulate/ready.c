@@ -12,11 +12,9 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/select.h>
-#include <time.h>
 
 #include "trace/numbers.h"
 #include "util/alloc.h"
-#include "util/monotonic.h"
 
 #define ALWAYS (POLLERR | POLLHUP)
 
@@ -33,18 +31,6 @@ static bool mask_take(struct machine *m, struct task *t, int64_t address)
         return true;
     t->has_mask = user_get(m, t, &t->waits_with, address, 8);
     return t->has_mask;
-}
-
-static bool span_take(struct machine *m, struct task *t, int64_t address, uint64_t *after)
-{
-    struct timespec ts;
-    *after = NEVER;
-    if (!address)
-        return true;
-    if (!user_get(m, t, &ts, address, sizeof ts))
-        return false;
-    *after = timespec_ns(ts);
-    return true;
 }
 
 static uint64_t after_milliseconds(int64_t ms)
@@ -79,7 +65,7 @@ static long poll_files(struct machine *m, struct task *t, uint64_t after)
 static long poll_masked(struct machine *m, struct task *t)
 {
     uint64_t after;
-    if (!span_take(m, t, t->arg[2], &after) || !mask_take(m, t, t->arg[3]))
+    if (!user_span(m, t, t->arg[2], &after) || !mask_take(m, t, t->arg[3]))
         return -EFAULT;
     return poll_files(m, t, after);
 }
@@ -135,7 +121,7 @@ static long select_timed(struct machine *m, struct task *t)
 static long select_masked(struct machine *m, struct task *t)
 {
     uint64_t after, mask[2] = {0};
-    if (!span_take(m, t, t->arg[4], &after) || (t->arg[5] && !user_get(m, t, mask, t->arg[5], sizeof mask)) ||
+    if (!user_span(m, t, t->arg[4], &after) || (t->arg[5] && !user_get(m, t, mask, t->arg[5], sizeof mask)) ||
         !mask_take(m, t, (int64_t)mask[0]))
         return -EFAULT;
     return select_files(m, t, after);
@@ -293,7 +279,7 @@ static long set_wait_masked(struct machine *m, struct task *t, uint64_t after)
 static long set_wait_precise(struct machine *m, struct task *t)
 {
     uint64_t after;
-    return span_take(m, t, t->arg[3], &after) ? set_wait_masked(m, t, after) : -EFAULT;
+    return user_span(m, t, t->arg[3], &after) ? set_wait_masked(m, t, after) : -EFAULT;
 }
 
 long ready_answer(struct machine *m, struct task *t, bool *mine)

@@ -9,11 +9,9 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/wait.h>
-#include <time.h>
 
 #include "trace/numbers.h"
 #include "util/alloc.h"
-#include "util/monotonic.h"
 
 #define FIRST_QUEUED 32 /* numbers from here on queue */
 #define QUEUED_MOST 4096 /* of a process: RLIMIT_SIGPENDING */
@@ -325,15 +323,13 @@ static long wait_signal(struct machine *m, struct task *t, int64_t mask)
 
 static long wait_signal_timed(struct machine *m, struct task *t)
 {
-    uint64_t set;
-    struct timespec ts = {0};
+    uint64_t set, after;
     siginfo_t info;
-    if (!user_get(m, t, &set, t->arg[0], 8) || (t->arg[2] && !user_get(m, t, &ts, t->arg[2], sizeof ts)))
+    if (!user_get(m, t, &set, t->arg[0], 8) || !user_span(m, t, t->arg[2], &after))
         return -EFAULT;
     int signo = signal_take(m, t, set, &info);
     if (signo)
         return !t->arg[1] || user_put(m, t, t->arg[1], &info, sizeof info) ? signo : -EFAULT;
-    uint64_t after = t->arg[2] ? timespec_ns(ts) : NEVER;
     return task_times_out(m, t, after) ? -EAGAIN : ANSWER_WAIT;
 }
 

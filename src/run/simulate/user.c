@@ -10,6 +10,7 @@
 #include <sys/uio.h>
 
 #include "util/alloc.h"
+#include "util/monotonic.h"
 
 static bool memory_get(struct machine *m, const struct task *t, void *to, int64_t address, size_t size)
 {
@@ -108,6 +109,18 @@ bool user_scatter(struct machine *m, const struct task *t, const struct iovec *p
             return false;
         from += n, size -= n;
     }
+    return true;
+}
+
+bool user_span(struct machine *m, const struct task *t, int64_t address, uint64_t *ns)
+{
+    struct timespec ts;
+    *ns = NEVER;
+    if (!address)
+        return true;
+    if (!user_get(m, t, &ts, address, sizeof ts))
+        return false;
+    *ns = timespec_ns(ts);
     return true;
 }
 
