@@ -63,8 +63,7 @@ static bool search_begin(void *context, struct session *session, struct program 
     (void)e;
     if (s->scope->until < process->events)
         session_until(session, s->scope->until);
-    for (size_t i = 0; i < s->sites.count; i++)
-        session_add(session, &s->sites.site[i], false, context);
+    session_add_all(session, &s->sites, false, context);
     return true;
 }
 

@@ -74,11 +74,6 @@ static const struct item *unwrapped(const struct item *item)
     return item;
 }
 
-static bool has_fields(const struct item *item)
-{
-    return item->shape == ITEM_RECORD && item->count && item->child->label.kind == LABEL_FIELD;
-}
-
 static bool is_collection(const struct item *item)
 {
     return item->shape > ITEM_RECORD || (item->shape == ITEM_RECORD && item->type && item->type->kind == TYPE_ARRAY);
@@ -168,7 +163,7 @@ static void collection_list(struct lister *l, const struct item *all)
     bool has_singles = false;
     for (size_t i = 0; i < all->count; i++) {
         const struct item *element = unwrapped(item_follow(&all->child[i]));
-        has_structs |= has_fields(element);
+        has_structs |= item_has_fields(element);
         has_singles |= element->shape != ITEM_OPAQUE && !is_collection(element);
     }
 
@@ -221,7 +216,7 @@ static void pointer_list(struct lister *l, const struct item *target)
     const struct field_outline before = *l->out;
     const bool had_met_home = l->has_met_home;
     l->has_met_home = is_home(l, target);
-    const bool is_of_library = l->labels && has_fields(target) && type_is_of_go_library(target->type);
+    const bool is_of_library = l->labels && item_has_fields(target) && type_is_of_go_library(target->type);
     const bool is_closed = l->has_met_home || is_of_library || target->shape == ITEM_OPAQUE;
     if (!is_closed && l->pointers < POINTERS_MOST) {
         l->pointers++;

@@ -329,8 +329,7 @@ static bool begin(void *context, struct session *session, struct program *progra
             session_add(session, &p->sites.site[i], p->watched->shape->entrance[p->entrance].is_after, p);
     }
     libc_calls_init(&s->now.libc, program, s->store, process->number);
-    for (size_t i = 0; i < s->now.libc.sites.count; i++)
-        session_add(session, &s->now.libc.sites.site[i], false, s);
+    session_add_all(session, &s->now.libc.sites, false, s);
     return true;
 }
 

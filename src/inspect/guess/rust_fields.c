@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "guess/signature.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "values/rust_value.h"
@@ -16,11 +17,6 @@
 #define CONTENT_DEPTH 4 /* value_text prints no deeper */
 
 /* ---- types ---- */
-
-static bool is_number(const struct type *t)
-{
-    return t->kind == TYPE_INT || t->kind == TYPE_UINT;
-}
 
 static bool is_string(const struct type *t)
 {
@@ -62,14 +58,14 @@ static struct type *option_content(struct type *t)
 static bool can_be_name(struct type *t)
 {
     const bool is_bytes = unwrapped(t)->kind == TYPE_ARRAY && t->size <= NAME_BYTES_MOST;
-    return is_number(unwrapped(t)) || is_string(unwrapped(t)) || is_bytes || text_starts(t->name, "SocketAddr");
+    return type_is_number(unwrapped(t)) || is_string(unwrapped(t)) || is_bytes || text_starts(t->name, "SocketAddr");
 }
 
 /* Equal values of such a type are printed alike on all nodes. A raw pointer or a hash table may not be. */
 static bool is_comparable(struct type *t, int depth)
 {
     t = type_ready(t);
-    if (is_number(t) || t->kind == TYPE_BOOL || t->kind == TYPE_FLOAT || value_is_text(value_at(t, 0)))
+    if (type_is_number(t) || t->kind == TYPE_BOOL || t->kind == TYPE_FLOAT || value_is_text(value_at(t, 0)))
         return true;
     if (depth == CONTENT_DEPTH)
         return false;
@@ -121,10 +117,10 @@ enum rust_role rust_role_of(const char *name)
     return name_is_usual(own, MEANS_LEADER) ? RUST_LEADER : RUST_NO_ROLE;
 }
 
-static bool is_role_enum(const struct type *t)
+static bool is_role_enum(struct type *t)
 {
     unsigned roles = 0;
-    for (size_t i = 0; (is_number(t) || t->kind == TYPE_VARIANT) && i < t->fields; i++)
+    for (size_t i = 0; (type_is_number(t) || t->kind == TYPE_VARIANT) && i < t->fields; i++)
         roles |= 1u << rust_role_of(t->field[i].name);
     return roles >> RUST_FOLLOWER & 1 && roles >> RUST_LEADER & 1;
 }
@@ -282,8 +278,8 @@ static struct type *entry_of(struct type *list)
 /* A tuple has no names. If it is a number and something else, they are the term and the command. */
 static bool is_term_pair(struct type *entry)
 {
-    return entry->fields == 2 && is_tuple(entry) && is_number(unwrapped(entry->field[0].type)) &&
-           !is_number(unwrapped(entry->field[1].type));
+    return entry->fields == 2 && is_tuple(entry) && type_is_number(unwrapped(entry->field[0].type)) &&
+           !type_is_number(unwrapped(entry->field[1].type));
 }
 
 static struct type *plain_entry(struct type *entry)
@@ -292,7 +288,7 @@ static struct type *plain_entry(struct type *entry)
     for (size_t i = 0; entry->kind == TYPE_STRUCT && i < entry->fields; i++) {
         struct type *t = type_ready(entry->field[i].type);
         const char *name = is_term_pair(entry) ? (i ? "command" : "term") : entry->field[i].name;
-        if (is_number(unwrapped(t)) && !unwrapped(t)->fields)
+        if (type_is_number(unwrapped(t)) && !unwrapped(t)->fields)
             plain_add(plain, name, &type_uint);
         else if (text_is(t->name, "Bytes") || is_comparable(t, 0))
             plain_add(plain, name, &type_text);
@@ -329,13 +325,13 @@ static void field_add(struct rust_fields *f, const struct level *in, const struc
 
     const char *name = field->name;
     struct type *t = p.type, *inner = unwrapped(t), *optional = option_content(t);
-    const bool is_index = optional && is_number(unwrapped(optional)) && strstr(name, "commit");
+    const bool is_index = optional && type_is_number(unwrapped(optional)) && strstr(name, "commit");
     if (is_role_enum(t) || is_role_argument(outer->type, t)) {
         role_add(f, in, &p);
     } else if (is_index) { /* None stands before the first entry. */
         struct rust_leaf *leaf = leaf_add(f, in, name, &p, &type_int);
         leaf_rewrite(leaf, xasprintf("(%s == None ? -1 : %s + 0)", leaf->real, leaf->real));
-    } else if (is_number(inner) || inner->kind == TYPE_BOOL) {
+    } else if (type_is_number(inner) || inner->kind == TYPE_BOOL) {
         leaf_add(f, in, name, &p,
                  inner->kind == TYPE_BOOL  ? &type_bool
                  : inner->kind == TYPE_INT ? &type_int
@@ -345,7 +341,7 @@ static void field_add(struct rust_fields *f, const struct level *in, const struc
     } else if (is_list(t) && entry_of(t)->kind == TYPE_STRUCT) {
         p.pointers = 0;
         leaf_add(f, in, name, &p, type_slice_of(t->owner, plain_entry(entry_of(t))));
-    } else if (t->kind == TYPE_MAP && !t->is_set && is_number(unwrapped(t->key))) {
+    } else if (t->kind == TYPE_MAP && !t->is_set && type_is_number(unwrapped(t->key))) {
         struct type *map = type_make(t->owner, TYPE_MAP, "", t->size);
         map->key = &type_uint;
         map->element = plain_entry(entry_of(t));

@@ -356,12 +356,6 @@ static void candidate_keep(struct survey *s, struct candidate *c)
 
 /* ---- processes ---- */
 
-static void sites_add(struct session *session, struct sites *sites, struct point *p)
-{
-    for (size_t i = 0; i < sites->count; i++)
-        session_add(session, &sites->site[i], false, p);
-}
-
 static void candidate_init(struct candidate *c, struct node_struct *n)
 {
     *c = (struct candidate){.is = n};
@@ -410,14 +404,14 @@ static bool begin(void *context, struct session *session, struct program *p, con
         candidate_init(&s->candidate[i], n);
         s->method[i] = (struct point){AT_METHOD, &s->candidate[i]};
         s->birth[i] = (struct point){AT_BIRTH, &s->candidate[i]};
-        sites_add(session, &n->methods, &s->method[i]);
-        sites_add(session, &n->births, &s->birth[i]);
+        session_add_all(session, &n->methods, false, &s->method[i]);
+        session_add_all(session, &n->births, false, &s->birth[i]);
         channels_find(p, n, &s->channels);
         if (is_first_of_package(&s->structs, i))
             resolve_go_unlocks(p, n->package, NULL, &s->unlocks);
     }
-    sites_add(session, &s->unlocks, &s->unlock);
-    sites_add(session, &s->channels, &s->channel);
+    session_add_all(session, &s->unlocks, false, &s->unlock);
+    session_add_all(session, &s->channels, false, &s->channel);
     return true;
 }
 

@@ -57,8 +57,7 @@ void call_samples_begin(struct nodes *n, struct session *s, struct program *p, c
     c->first_life = n->lives;
     c->has_exited = is_child_of_node(n, process);
     libc_calls_init(&c->libc, p, n->run->store, process->number);
-    for (size_t i = 0; i < c->libc.sites.count; i++)
-        session_add(s, &c->libc.sites.site[i], false, c);
+    session_add_all(s, &c->libc.sites, false, c);
 }
 
 /* ---- nodes ---- */

@@ -26,13 +26,6 @@ static const char *const decisions[] = {"vote", "lead", "commit", "log", "apply"
 
 static const struct probe_message_kind messages[] = {MESSAGE_KINDS(MESSAGE_KIND_ROW)};
 
-static char *name_take(const char **at)
-{
-    char *name = xstrndup(*at, expr_name_length(*at));
-    expr_word(at, name);
-    return name;
-}
-
 /* Returns the index of the word at *at, or -1. */
 static int choice_take(const char **at, const char *const *names, size_t count, const char *what, struct drd_error *e)
 {
@@ -41,7 +34,7 @@ static int choice_take(const char **at, const char *const *names, size_t count, 
             return (int)i;
     }
     char hint[200] = "";
-    char *word = name_take(at);
+    char *word = expr_name_take(at);
     names_suggest(word, names, count, hint, sizeof hint);
     error_set(e, DRD_EXIT_USAGE, "unknown %s '%.40s'%s", what, word, hint);
     free(word);
@@ -82,7 +75,7 @@ static bool values_parse(struct statement *s, const char **at, struct drd_error 
     const bool has_kind = s->word == WORD_decides || s->word == WORD_watch;
     if (has_kind && choice_take(at, decisions, sizeof decisions / sizeof *decisions, "decision", e) < 0)
         return false;
-    if (s->word == WORD_let && (!*(s->name = name_take(at)) || !expr_word(at, "=")))
+    if (s->word == WORD_let && (!*(s->name = expr_name_take(at)) || !expr_word(at, "=")))
         return error_set(e, DRD_EXIT_USAGE, "expected let NAME = VALUE");
     for (bool has_more = has_values(*at); has_more && s->values < PARTS; has_more = expr_word(at, ",")) {
         if (!(s->value[s->values++] = expr_parse(at, e)))
@@ -107,10 +100,10 @@ static bool statement_parse(struct statement *s, const char *at, bool is_in_node
     if (!values_parse(s, &at, e))
         return false;
     if (expr_word(&at, "for")) {
-        s->element = name_take(&at);
+        s->element = expr_name_take(&at);
         if (expr_word(&at, ",")) {
             s->key = s->element;
-            s->element = name_take(&at);
+            s->element = expr_name_take(&at);
         }
         if (!expr_word(&at, "in"))
             return error_set(e, DRD_EXIT_USAGE, "expected for NAME in LIST");
@@ -265,7 +258,7 @@ static bool heading_parse(struct probe_file *f, const char *at, unsigned line, s
     } else if (heading == PACKAGE) {
         at = forms_take(at, &f->package, &f->packages);
     } else if (heading == NODE && !f->node_name) {
-        f->node_name = name_take(&at);
+        f->node_name = expr_name_take(&at);
         f->node_type = *at ? xstrdup(at) : NULL;
         f->node.line = line;
         *block = &f->node;
@@ -282,17 +275,6 @@ static bool heading_parse(struct probe_file *f, const char *at, unsigned line, s
     return !*at || error_set(e, DRD_EXIT_USAGE, "unexpected '%.30s'", at);
 }
 
-/* Cuts the comment and the blanks at the end. */
-static void line_trim(char *line)
-{
-    size_t length = 0;
-    for (bool is_quoted = false; line[length] && (is_quoted || line[length] != '#'); length++)
-        is_quoted ^= line[length] == '"';
-    while (length && strchr(" \t\r", line[length - 1]))
-        length--;
-    line[length] = 0;
-}
-
 static bool lines_parse(struct probe_file *f, char *text, struct drd_error *e)
 {
     struct probe_block *block = NULL;
@@ -301,7 +283,7 @@ static bool lines_parse(struct probe_file *f, char *text, struct drd_error *e)
     for (char *line; (line = strsep(&text, "\n")) != NULL;) {
         bool is_read = true;
         number++;
-        line_trim(line);
+        line[probe_line_length(line)] = '\0';
         const size_t indent = strspn(line, " \t");
         if (!strcmp(line, "faults")) {
             is_in_faults = true;

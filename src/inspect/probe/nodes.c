@@ -531,8 +531,7 @@ static bool begin(void *context, struct session *s, struct program *program, con
         resolve_go_allocations(program, b->package, b->node_type->element, "", &b->reuse.sites);
     if (b->node_type && b->owned_type && b->file->versions)
         resolve_go_allocations(program, b->package, b->owned_type, "", &b->reuse.sites);
-    for (size_t i = 0; i < b->reuse.sites.count; i++)
-        session_add(s, &b->reuse.sites.site[i], false, &b->reuse);
+    session_add_all(s, &b->reuse.sites, false, &b->reuse);
     for (struct bound_place *p = b->place; p < b->place + b->file->places; p++) {
         for (size_t i = 0; is_place_active(n, p) && i < p->sites.count; i++) {
             session_add(s, &p->sites.site[i], p->block->is_after && p->sites.site[i].can_return, p);

@@ -94,6 +94,12 @@ void session_add(struct session *s, struct site *site, bool is_after, void *cook
     point_add(s, (struct point){site, is_after, .cookie = cookie}, (struct tracer_point){.address = site->address});
 }
 
+void session_add_all(struct session *s, const struct sites *sites, bool is_after, void *cookie)
+{
+    for (size_t i = 0; i < sites->count; i++)
+        session_add(s, &sites->site[i], is_after, cookie);
+}
+
 static void unloaded_retry(struct session *s)
 {
     struct point *point = s->unloaded;

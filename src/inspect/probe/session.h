@@ -79,6 +79,7 @@ struct session *session_enter(const struct probe_run *run, const struct session_
 enum session_next session_step(struct session *s, const struct tracer_stop *stop);
 /* The site must last until `end`. With `is_after`, the hit comes when the function returns. */
 void session_add(struct session *s, struct site *site, bool is_after, void *cookie);
+void session_add_all(struct session *s, const struct sites *sites, bool is_after, void *cookie);
 typedef bool (*session_filter)(void *context, const struct site *site, const void *cookie);
 /* Removes the sites that `is_removed` accepts, from the next stop on. */
 void session_remove(struct session *s, session_filter is_removed, void *context);

@@ -8,13 +8,6 @@
 
 #define WRITER " io.Writer"
 
-static char *name_take(const char **at)
-{
-    char *name = xstrndup(*at, expr_name_length(*at));
-    expr_word(at, name);
-    return name;
-}
-
 static char *place_take(const char **at, struct drd_error *e)
 {
     const size_t length = place_length(*at);
@@ -71,7 +64,7 @@ static bool place_parse(struct state_place *p, const char **at, struct drd_error
         return false;
     }
     if (!p->is_restore && expr_word(at, "for")) {
-        p->element = name_take(at);
+        p->element = expr_name_take(at);
         if (!expr_word(at, "in"))
             return error_set(e, DRD_EXIT_USAGE, "expected for NAME in LIST");
         if (!value_take(&p->list, at, e))
@@ -124,22 +117,21 @@ static bool statement_parse(struct state_section *s, const char **at, unsigned l
     }
 
     char hint[200] = "";
-    char *word = name_take(at);
+    char *word = expr_name_take(at);
     names_suggest(word, words, sizeof words / sizeof *words, hint, sizeof hint);
     error_set(e, DRD_EXIT_USAGE, "unknown line of `state` '%.40s'%s", word, hint);
     free(word);
     return false;
 }
 
-/* Without its comment and the blanks at its end. To be freed. */
-static char *line_copy(const char *line)
+size_t probe_line_length(const char *line)
 {
     size_t length = 0;
     for (bool is_quoted = false; !strchr("\n", line[length]) && (is_quoted || line[length] != '#'); length++)
         is_quoted ^= line[length] == '"';
     while (length && strchr(" \t\r", line[length - 1]))
         length--;
-    return xstrndup(line, length);
+    return length;
 }
 
 static bool has_apply(const struct state_section *s)
@@ -158,13 +150,13 @@ bool state_sections_take(const char *file, char *text, struct state_section **se
     bool is_read = true;
     unsigned number = 0;
     for (size_t length; is_read && *text; text += length + (text[length] == '\n')) {
-        char *line = line_copy(text);
+        char *line = xstrndup(text, probe_line_length(text));
         const char *at = line + strspn(line, " \t");
         length = strcspn(text, "\n");
         number++;
         if (at == line && expr_word(&at, "state")) {
             s = ARRAY_ADD(*section, *count);
-            *s = (struct state_section){.line = number, .name = name_take(&at)};
+            *s = (struct state_section){.line = number, .name = expr_name_take(&at)};
             is_read = *s->name || error_set(e, DRD_EXIT_USAGE, "expected state NAME");
         } else if (at == line && *line) {
             s = NULL;

@@ -42,4 +42,7 @@ bool state_sections_take(const char *file, char *text, struct state_section **se
                          struct drd_error *e);
 void state_sections_free(struct state_section *section, size_t count);
 
+/* The length of a line of a probe file, without its comment and the blanks at its end. */
+size_t probe_line_length(const char *line);
+
 #endif

@@ -47,8 +47,7 @@ struct tests {
 
 static void hook_set(struct tests *t, struct session *s, enum hook hook, bool is_after)
 {
-    for (size_t i = 0; i < t->hook[hook].count; i++)
-        session_add(s, &t->hook[hook].site[i], is_after, &t->hook[hook]);
+    session_add_all(s, &t->hook[hook], is_after, &t->hook[hook]);
 }
 
 struct tests *tests_create(struct session *s, struct program *p, struct store *store, const struct suite *suite,

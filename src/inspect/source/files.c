@@ -9,6 +9,7 @@
 #include "store/commit.h"
 #include "store/origin.h"
 #include "store/source_digests.h"
+#include "syntax/scan.h"
 #include "trace/record.h"
 #include "util/consulted.h"
 #include "util/file.h"
@@ -22,6 +23,12 @@ static bool has_ending(const char *file, const char *const *ending)
     while (dot && *ending && strcmp(dot + 1, *ending) != 0)
         ending++;
     return dot && *ending;
+}
+
+char *source_code_read(const char *path)
+{
+    char *text = textfile_read(path, DRD_EXIT_CANNOT, NULL);
+    return text ? syntax_blank_comments(syntax_language_of(path), text) : NULL;
 }
 
 bool source_is_native(const char *file)

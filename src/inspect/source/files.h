@@ -36,6 +36,9 @@ void source_directory(struct store *s, uint32_t process, char out[PATH_MAX]);
 /* The file of the current project whose relative path is the longest end of `recorded`. */
 bool source_in_checkout(const char *recorded, char out[PATH_MAX]);
 
+/* A file's text with blanks in place of its comments, to be freed. NULL: it cannot be read. */
+char *source_code_read(const char *path);
+
 /* Whether the file's language is compiled, and so has variables that DRD can read. */
 bool source_is_native(const char *file);
 bool source_is_of_jvm(const char *file);

@@ -11,7 +11,6 @@
 #include "source/files.h"
 #include "syntax/scan.h"
 #include "util/text.h"
-#include "util/textfile.h"
 
 #define TOKENS_MOST 200 /* of a line; further ones do not count */
 
@@ -100,17 +99,10 @@ static struct line_hashes line_hash(enum syntax_language language, const char *l
     return h;
 }
 
-/* To be freed; NULL if the file cannot be read. */
-static char *code_read(const char *path)
-{
-    char *text = textfile_read(path, DRD_EXIT_CANNOT, NULL);
-    return text ? syntax_blank_comments(syntax_language_of(path), text) : NULL;
-}
-
 static unsigned lines_count(const char *path, uint64_t text)
 {
     unsigned count = 0;
-    char *code = code_read(path);
+    char *code = source_code_read(path);
     for (char *rest = code, *line; (line = strsep(&rest, "\n"));)
         count += line_hash(syntax_language_of(path), line).text == text;
     free(code);
@@ -192,7 +184,7 @@ struct statement_mark statement_read(struct store *s, const struct store_process
     if (!place->line || !file_find(s, p, place, path))
         return (struct statement_mark){0};
 
-    char *code = code_read(path);
+    char *code = source_code_read(path);
     const char *line = code ? source_line(code, place->line) : NULL;
     const struct line_hashes h = line_hash(syntax_language_of(path), line ?: "");
     free(code);

@@ -6,9 +6,7 @@
 
 #include "program/test_names.h"
 #include "source/files.h"
-#include "syntax/scan.h"
 #include "util/text.h"
-#include "util/textfile.h"
 
 /* The folders above the working directory say nothing: the whole project may be in one that is called "tests". */
 static const char *path_below(const char *path, const char *directory)
@@ -22,18 +20,11 @@ static const char *path_below(const char *path, const char *directory)
     return rest;
 }
 
-/* To be freed; NULL if the file cannot be read. */
-static char *code_read(const char *path)
-{
-    char *text = textfile_read(path, DRD_EXIT_CANNOT, NULL);
-    return text ? syntax_blank_comments(syntax_language_of(path), text) : NULL;
-}
-
 /* ---- Go ---- */
 
 static bool go_imports_testing(const char *path)
 {
-    char *code = code_read(path);
+    char *code = source_code_read(path);
     bool imports = false;
     for (char *rest = code, *line; !imports && (line = strsep(&rest, "\n")) && !text_starts(line, "func ");)
         imports = strstr(line, "\"testing\"") || strstr(line, "/go-testing-interface\"");
@@ -56,7 +47,7 @@ static bool is_test_attribute(const char *text)
  * ends at the first line with its own indentation that closes it. */
 static bool rust_marks(const char *path, unsigned wanted, const char *module)
 {
-    char *code = code_read(path);
+    char *code = source_code_read(path);
     char *rest = code;
     size_t indent = 0;
     bool is_inside = false;

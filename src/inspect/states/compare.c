@@ -175,11 +175,6 @@ static void children_compare(struct comparer *c, struct trail *t)
     }
 }
 
-static bool has_fields(const struct item *item)
-{
-    return item->shape == ITEM_RECORD && item->count && item->child->label.kind == LABEL_FIELD;
-}
-
 static bool is_retyped(const struct item *a, const struct item *b)
 {
     return a->type && b->type && strcmp(a->type->name, b->type->name) != 0;
@@ -209,7 +204,7 @@ static void trail_compare(struct comparer *c, const struct trail *given)
     const bool is_skipped = a->shape == ITEM_OPAQUE || b->shape == ITEM_OPAQUE || (a->file && c->options->skips_files);
     if (is_skipped || (is_empty_behind_pointers(a) && is_empty_behind_pointers(b)))
         return;
-    if (c->options->has_two_programs && has_fields(a) && has_fields(b))
+    if (c->options->has_two_programs && item_has_fields(a) && item_has_fields(b))
         common_fields_compare(c, arena_copy(&c->arena, given, sizeof *given));
     else if (!items_match(a, b))
         mismatch_report(c, given);

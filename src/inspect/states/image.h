@@ -129,4 +129,9 @@ uint64_t item_digest(const struct item *item);
 void path_text(const struct path *path, struct store *s, char *out, size_t size);
 void item_text(const struct item *item, const struct path *path, struct store *s, char *out, size_t size);
 
+static inline bool item_has_fields(const struct item *item)
+{
+    return item->shape == ITEM_RECORD && item->count && item->child->label.kind == LABEL_FIELD;
+}
+
 #endif

@@ -18,6 +18,7 @@
 #include "tracer/hooks.h"
 #include "tracer/queue.h"
 #include "trace/slow.h"
+#include "tracer/stretch.h"
 #include "util/alloc.h"
 
 #define FLAG_TRAP UINT64_C(0x100)
@@ -310,9 +311,7 @@ static bool tick(struct tracer *t, uint64_t now, struct drd_error *e)
     t->next_tick = now + TRACER_TICK;
     if (t->options.progress)
         t->options.progress(t->options.context, tracee_events(t));
-    tasks_take_signal(t, 0);
-    const int signo = t->signal_taken;
-    return !signo || error_set(e, (enum drd_exit)(128 + signo), "interrupted by SIG%s", sigabbrev_np(signo));
+    return tracer_check_signals(t, e);
 }
 
 enum hooks_outcome hooks_await(struct tracer *t, uint64_t until, struct drd_error *e)

@@ -107,6 +107,13 @@ bool expr_word(const char **text, const char *word)
     return true;
 }
 
+char *expr_name_take(const char **text)
+{
+    char *name = xstrndup(*text, expr_name_length(*text));
+    expr_word(text, name);
+    return name;
+}
+
 static bool accept(struct parser *p, const char *word)
 {
     return !p->expected && expr_word(&p->at, word);

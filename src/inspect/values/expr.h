@@ -20,6 +20,7 @@ void expr_free(struct expr *x); /* accepts NULL */
 /* If *text begins with this word, moves past it. */
 bool expr_word(const char **text, const char *word);
 size_t expr_name_length(const char *text);
+char *expr_name_take(const char **text); /* moves past the name, and returns a copy to be freed */
 
 bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out);
 /* The value of the program that an expression passes on: the X of `X + 1`, `!X`, `len(X)` or `X == 3 && ...`. */

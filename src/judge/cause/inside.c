@@ -69,14 +69,6 @@ struct inside_run *inside_read(struct store *s)
     return r;
 }
 
-bool inside_begins_at(const struct inside_run *r, uint32_t process, uint64_t event)
-{
-    for (size_t i = 0; r && i < r->faults; i++)
-        if (r->fault[i].step.process == process && r->fault[i].event == event)
-            return true;
-    return false;
-}
-
 void inside_free(struct inside_run *r)
 {
     if (!r)

@@ -40,8 +40,6 @@ struct inside_run {
 bool inside_has_faults(struct store *s);
 struct inside_run *inside_read(struct store *s); /* NULL: the run has no such faults */
 void inside_free(struct inside_run *r);          /* accepts NULL */
-/* Whether a fault begins at that event. `r` may be NULL. */
-bool inside_begins_at(const struct inside_run *r, uint32_t process, uint64_t event);
 
 /* ---- inside_judge.c ---- */
 

@@ -109,12 +109,6 @@ struct search {
     struct test_scope failed;
 };
 
-static void sites_watch(struct session *s, struct sites *sites)
-{
-    for (size_t i = 0; i < sites->count; i++)
-        session_add(s, &sites->site[i], false, sites);
-}
-
 static bool search_begin(void *context, struct session *s, struct program *p, const struct store_process *process,
                          struct drd_error *e)
 {
@@ -133,9 +127,9 @@ static bool search_begin(void *context, struct session *s, struct program *p, co
         symbols_resolve_libc(p, "siglongjmp", &search->long_jump);
         symbols_resolve_libc(p, "__longjmp_chk", &search->long_jump);
     }
-    sites_watch(s, &search->failing_call);
-    sites_watch(s, &search->set_jump);
-    sites_watch(s, &search->long_jump);
+    session_add_all(s, &search->failing_call, false, &search->failing_call);
+    session_add_all(s, &search->set_jump, false, &search->set_jump);
+    session_add_all(s, &search->long_jump, false, &search->long_jump);
     session_until(s, search->span->end.event);
     return true;
 }

@@ -68,9 +68,8 @@ static bool has_no_test(const struct conclusion *c, const struct conclusion_run 
 static bool is_test_program(const struct clue_search *s, const struct incident_server *server)
 {
     const struct account *a = s->conclusion->verdict.account;
-    const bool is_test = a->item && a->item->test[0] && a->item->process == server->process->number;
     const char *ending = strrchr(server->program, '.');
-    return is_test || (ending && !strcmp(ending, ".test"));
+    return account_is_failed_test(a, server->process) || (ending && !strcmp(ending, ".test"));
 }
 
 /* A test program that listens is no node: its settings and its output are the test's. */

@@ -273,15 +273,10 @@ static const struct waiter *test_waiter(const struct hang *h)
     return found;
 }
 
-static uint64_t waited_for(const struct hang *h, const struct waiter *w)
-{
-    return w->since && h->waits.time > w->since_time ? h->waits.time - w->since_time : 0;
-}
-
 /* For most of its process's life, and without a timeout. */
 static bool waits_long(const struct hang *h, const struct waiter *w)
 {
-    return w->kind >= WAIT_SELECT && !w->is_timed && 2 * waited_for(h, w) >= h->waits.time - h->process->start;
+    return w->kind >= WAIT_SELECT && !w->is_timed && 2 * waiter_duration(h, w) >= h->waits.time - h->process->start;
 }
 
 /* A loop that polls, and a call that makes progress, have begun their last wait a moment ago. */
@@ -291,7 +286,7 @@ static bool is_blocked_for_good(const struct hang *h, const struct waiter *w)
         return false;
     if (h->deadlock.kind == DEADLOCK_ALL_WAIT)
         return true;
-    return waits_long(h, w) && waited_for(h, w) >= BLOCKED_SHORTEST;
+    return waits_long(h, w) && waiter_duration(h, w) >= BLOCKED_SHORTEST;
 }
 
 static bool is_lost_wakeup(const struct inquiry *q)

@@ -22,12 +22,6 @@
 #define REFUSAL OWN_PROBES_NAME " is empty, so DRD did not guess"
 #define BREAK_DOUBT "the probe file was guessed: check it, and delete its line `guessed`"
 
-static bool has_guessed_facts(struct store *s)
-{
-    char label[sizeof PROBED_GUESSED] = "";
-    return !derived_is_hidden(s) && store_fact(s, PROBED_FACT, label, sizeof label) && text_is(label, PROBED_GUESSED);
-}
-
 char *guessing_shared_text(struct store *s)
 {
     char is_shared[sizeof "yes"] = "";
@@ -191,7 +185,7 @@ bool guessing_hide(struct conclusion *c, struct store *s, struct guessing *state
 {
     if (state->has_hidden)
         unread_note(&c->verdict, REFUSAL);
-    if (!has_guessed_facts(s) || !is_refused(s) || !sources_use_probes(s))
+    if (!probed_is_guessed(s) || !is_refused(s) || !sources_use_probes(s))
         return false;
     derived_hide(s, true);
     state->has_hidden = true;
@@ -233,7 +227,7 @@ static void nodeless_note(struct verdict *v, struct store *s)
 void guessing_note(struct conclusion *c, struct store *s)
 {
     struct verdict *v = &c->verdict;
-    if (!has_guessed_facts(s))
+    if (!probed_is_guessed(s))
         return;
     char *text = store_fact_text(s, OWN_PROBES_FACT);
     const bool is_in_vain = !c->model->nodes && is_for_native(text);

@@ -12,6 +12,7 @@
 #include "protocol/sources.h"
 #include "protocol/state.h"
 #include "protocol/watch.h"
+#include "raft/rule.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "store/redact.h"
@@ -354,19 +355,6 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
     return is_applied;
 }
 
-static bool has_finding(const struct raft_model *m, size_t cluster)
-{
-    for (size_t i = 0; i < m->findings; i++) {
-        if (m->finding[i].cluster == cluster)
-            return true;
-    }
-    for (size_t i = 0; i < m->breaks; i++) {
-        if (m->rule_break[i].cluster == cluster)
-            return true;
-    }
-    return false;
-}
-
 /* A finding may rest on a state that the test has set by hand. */
 static bool test_writes_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
@@ -377,7 +365,7 @@ static bool test_writes_extend(struct conclusion *c, const struct conclusion_run
     bool *is_accused = xcalloc(run->processes + 1, sizeof *is_accused);
     for (const struct raft_process *p = m->process; p < m->process + m->processes; p++) {
         const struct store_process *recorded = store_process_find(run->process, run->processes, p->number);
-        if (recorded && p->node >= 0 && has_finding(m, m->node[p->node].cluster))
+        if (recorded && p->node >= 0 && raft_cluster_is_accused(m, m->node[p->node].cluster))
             is_accused[recorded - run->process] = true;
     }
 

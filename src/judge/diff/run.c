@@ -46,10 +46,9 @@ size_t diff_run_node(const struct diff_run *r, const char *name)
 size_t diff_run_peer(const struct diff_run *r, size_t node, const char *id)
 {
     const struct raft_cluster *c = &r->model->cluster[r->model->node[node].cluster];
-    for (const struct raft_peer *p = c->peer; p < c->peer + c->peers; p++) {
-        if (p->node >= 0 && text_is(p->id, id))
-            return (size_t)p->node;
-    }
+    const int peer = raft_cluster_peer_node(c, id);
+    if (peer >= 0)
+        return (size_t)peer;
     for (size_t i = 0; !c->named_group && i < r->outside;
          i++) { /* A node that nobody reached is a cluster of its own. */
         if (text_is(r->model->node[i].id, id))

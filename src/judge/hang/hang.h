@@ -109,6 +109,7 @@ const struct wait_link *deadlock_link(const struct deadlock *d, size_t member);
 /* stalled.c */
 void stalled_waits_find(struct hangs *all);
 enum stalled_rank stalled_wait_rank(const struct hangs *all, const struct waiter *w);
+uint64_t waiter_duration(const struct hang *h, const struct waiter *w); /* in ns; 0: not known */
 bool waiter_offers_send(const struct waiter *w);
 bool waiter_runs_test(const struct waiter *w);
 

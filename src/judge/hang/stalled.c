@@ -13,7 +13,7 @@
 
 #define ONSET_SLACK (2 * STALL_SHORTEST) /* A thread may stop this long before the other nodes miss it. */
 
-static uint64_t duration_of(const struct hang *h, const struct waiter *w)
+uint64_t waiter_duration(const struct hang *h, const struct waiter *w)
 {
     return w->since && h->waits.time > w->since_time ? h->waits.time - w->since_time : 0;
 }
@@ -77,7 +77,7 @@ static bool has_lasted(const struct hangs *all, const struct hang *h, const stru
     if (!w->since) /* A dump of a JVM and a task of tokio have no times. */
         return all->is_stopped ? w->kind != WAIT_RUNS && !w->is_timed : waiter_heads_lock_queue(h, w);
     const uint64_t stall = all->from && h->waits.time > all->from ? h->waits.time - all->from : 0;
-    return duration_of(h, w) >= (stall ? MIN(stall / 2, STALL_SHORTEST) : STALL_SHORTEST) &&
+    return waiter_duration(h, w) >= (stall ? MIN(stall / 2, STALL_SHORTEST) : STALL_SHORTEST) &&
            waiter_has_waited_long(w, h->waits.time);
 }
 
@@ -86,7 +86,7 @@ static bool began_with_stall(const struct hangs *all, const struct hang *h, cons
     if (!all->from || !w->since)
         return true;
     const uint64_t stall = h->waits.time - MIN(all->from, h->waits.time);
-    return duration_of(h, w) >= stall / 2 && duration_of(h, w) <= stall + ONSET_SLACK;
+    return waiter_duration(h, w) >= stall / 2 && waiter_duration(h, w) <= stall + ONSET_SLACK;
 }
 
 static enum stalled_rank rank_of(const struct hangs *all, const struct hang *h, const struct waiter *w)
@@ -121,7 +121,7 @@ static int by_importance(const void *a, const void *b)
     const struct stalled_wait *x = a, *y = b;
     if (x->rank != y->rank)
         return x->rank < y->rank ? 1 : -1;
-    const uint64_t first = duration_of(x->hang, x->waiter), second = duration_of(y->hang, y->waiter);
+    const uint64_t first = waiter_duration(x->hang, x->waiter), second = waiter_duration(y->hang, y->waiter);
     if (first != second)
         return first < second ? 1 : -1;
     if (x->hang != y->hang)

@@ -76,12 +76,8 @@ struct counting {
 
 static bool is_holder(const struct counting *c, const char *id)
 {
-    const struct raft_cluster *cluster = c->step->cluster;
-    for (const struct raft_peer *p = cluster->peer; p < cluster->peer + cluster->peers; p++) {
-        if (p->node >= 0 && (size_t)p->node < c->blame->seats && strcmp(p->id, id) == 0)
-            return c->blame->seat[p->node].held == c->event->variant;
-    }
-    return false;
+    const int node = raft_cluster_peer_node(c->step->cluster, id);
+    return node >= 0 && (size_t)node < c->blame->seats && c->blame->seat[node].held == c->event->variant;
 }
 
 static bool has_acknowledged(void *context, const char *id)
@@ -533,10 +529,6 @@ bool blame_holds_seen(const struct blame *b, size_t node)
 
 const char *blame_name(const struct blame *b, size_t cluster, const char *id)
 {
-    const struct raft_cluster *c = &b->model->cluster[cluster];
-    for (size_t i = 0; i < c->peers; i++) {
-        if (c->peer[i].node >= 0 && strcmp(c->peer[i].id, id) == 0)
-            return b->model->node[c->peer[i].node].name;
-    }
-    return id;
+    const int node = raft_cluster_peer_node(&b->model->cluster[cluster], id);
+    return node >= 0 ? b->model->node[node].name : id;
 }

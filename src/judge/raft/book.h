@@ -138,7 +138,8 @@ const struct raft_members *members_other(const struct raft_book *b, const struct
                                          bool (*has)(void *context, const char *id), void *context);
 unsigned members_voters(const char *text); /* of the new side */
 bool members_has(const char *text, const char *id); /* as a voter */
-bool members_lists(const char *text, const char *id); /* as a voter or a non-voter */
+bool members_test_has(void *text, const char *id);  /* the same, as a has() */
+bool members_lists(const char *text, const char *id); /* as a voter or a non-voter; `text` may be NULL */
 /* Whether a majority of the one and a majority of the other may have no node in common. */
 bool members_may_part(const char *old, const char *now);
 /* The configuration that the leader may still count by, because it may not have applied `m` yet. NULL: none. A node applies all

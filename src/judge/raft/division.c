@@ -279,19 +279,6 @@ bool raft_division_review(const struct raft_division *d, const struct raft_model
     return groups->placements != before;
 }
 
-static bool is_accused(const struct raft_model *m, size_t cluster)
-{
-    for (size_t i = 0; i < m->findings; i++) {
-        if (m->finding[i].cluster == cluster)
-            return true;
-    }
-    for (size_t i = 0; i < m->breaks; i++) {
-        if (m->rule_break[i].cluster == cluster)
-            return true;
-    }
-    return false;
-}
-
 /* A single node may be missing from one of the other parts, and its log was then compared with none. */
 static void part_doubt(const struct parts *all, struct raft_model *m, size_t cluster)
 {
@@ -312,7 +299,7 @@ void raft_unity_set(struct raft_division *d, const struct raft_bonds *bonds, str
         struct raft_cluster *c = &m->cluster[i];
         if (c->part)
             part_doubt(&all, m, i);
-        else if (reading_of(&all, i, &census) == EITHER && !*c->doubt && is_accused(m, i))
+        else if (reading_of(&all, i, &census) == EITHER && !*c->doubt && raft_cluster_is_accused(m, i))
             snprintf(c->doubt, sizeof c->doubt, "no vote or entry links %s with %s", m->node[census.named[0]].name,
                      m->node[census.named[1]].name);
     }

@@ -176,7 +176,7 @@ void raft_groups_see(struct raft_groups *g, const struct raft_fact *fact)
         s = speaker_make(g, fact->process, fact->self);
     if (!s)
         return;
-    s->has_files |= fact->written || fact->durable || fact->loaded;
+    s->has_files |= raft_fact_is_of_file(fact);
     if (!s->first_term)
         s->first_term = fact->message ? fact->message->term : fact->term;
 }

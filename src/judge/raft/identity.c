@@ -23,9 +23,8 @@ static bool says_little(const struct raft_fact *fact)
 {
     enum raft_type type = fact->message ? fact->message->type : RAFT_NONE;
     bool is_database = fact->kind == RAFT_FACT_APPLY && !fact->entry.term && strcmp(fact->protocol, "mark") != 0;
-    return fact->written || fact->durable || fact->loaded || is_database || type == RAFT_OTHER ||
-           type == RAFT_CLIENT_REQUEST || type == RAFT_CLIENT_RESULT ||
-           (fact->kind == RAFT_FACT_SENT && type == RAFT_TIMEOUT_NOW);
+    return raft_fact_is_of_file(fact) || is_database || type == RAFT_OTHER || type == RAFT_CLIENT_REQUEST ||
+           type == RAFT_CLIENT_RESULT || (fact->kind == RAFT_FACT_SENT && type == RAFT_TIMEOUT_NOW);
 }
 
 static struct raft_process *member_find(const struct raft_model *m, const struct raft_fact *fact)
@@ -274,12 +273,7 @@ bool raft_node_has_name(const struct raft_model *m, size_t node, const char *nam
 
 bool raft_identity_is_recorded(void *cluster, const char *id)
 {
-    const struct raft_cluster *c = cluster;
-    for (size_t i = 0; i < c->peers; i++) {
-        if (text_is(c->peer[i].id, id))
-            return c->peer[i].node >= 0;
-    }
-    return false;
+    return raft_cluster_peer_node(cluster, id) >= 0;
 }
 
 /* A configuration may spell a node's id differently. It then has a voter that seems to be no recorded node. */

@@ -113,11 +113,16 @@ bool members_has(const char *text, const char *id)
     return false;
 }
 
+bool members_test_has(void *text, const char *id)
+{
+    return members_has(text, id);
+}
+
 bool members_lists(const char *text, const char *id)
 {
     char other[RAFT_NODE_NAME];
     bool votes;
-    while (members_next(&text, other, &votes)) {
+    while (text && members_next(&text, other, &votes)) {
         if (strcmp(other, id) == 0)
             return true;
     }

@@ -216,15 +216,9 @@ static void node_renew(struct raft_node *n)
     n->is_retired = false;
 }
 
-/* Shown by a file of the node, not stated or sent. */
-static bool on_disk(const struct raft_fact *fact)
-{
-    return fact->written || fact->durable || fact->loaded;
-}
-
 static enum raft_how how_shown(const struct raft_fact *fact)
 {
-    return fact->loaded ? RAFT_HOW_LOADED : on_disk(fact) ? RAFT_HOW_WRITTEN : RAFT_HOW_STATED;
+    return fact->loaded ? RAFT_HOW_LOADED : raft_fact_is_of_file(fact) ? RAFT_HOW_WRITTEN : RAFT_HOW_STATED;
 }
 
 /* The node a fact speaks of, brought to the incarnation it speaks of. NULL: the fact is of an incarnation
@@ -258,8 +252,8 @@ static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *f
         n->is_watched |= (fact->index & STATE_IS_WATCHED) != 0;
         n->is_timely |= (fact->index & STATE_IS_TIMELY) != 0;
     }
-    n->speaks |=
-        !on_disk(fact) && !fact_is_incident(fact) && fact->kind != RAFT_FACT_TRUNCATE && fact->kind != RAFT_FACT_SNAPSHOT;
+    n->speaks |= !raft_fact_is_of_file(fact) && !fact_is_incident(fact) && fact->kind != RAFT_FACT_TRUNCATE &&
+                 fact->kind != RAFT_FACT_SNAPSHOT;
     return n;
 }
 
@@ -279,14 +273,15 @@ static void node_term(struct step *s, uint64_t term)
 
 static void fact_term(struct step *s)
 {
-    uint64_t *stated = &s->node->stated_term[on_disk(s->fact)], before = *stated;
+    const bool on_disk = raft_fact_is_of_file(s->fact);
+    uint64_t *stated = &s->node->stated_term[on_disk], before = *stated;
     s->node->term_known = true;
     *stated = s->fact->term;
-    if (on_disk(s->fact) && s->fact->term < before && before > s->node->fell_from)
+    if (on_disk && s->fact->term < before && before > s->node->fell_from)
         s->node->fell_from = before;
-    else if (on_disk(s->fact) && s->fact->term >= s->node->fell_from)
+    else if (on_disk && s->fact->term >= s->node->fell_from)
         s->node->fell_from = 0;
-    else if (!on_disk(s->fact) && s->fact->term < before) /* of files the rules say whether anything came of it */
+    else if (!on_disk && s->fact->term < before) /* of files the rules say whether anything came of it */
         raft_properties_check(s->model, &(struct raft_change){.kind = RAFT_CHANGE_TERM, .cluster = s->node->cluster,
                                                               .witness = step_witness(s, RAFT_HOW_STATED, true),
                                                               .before = before, .now = s->fact->term});
@@ -326,7 +321,7 @@ static void fact_role(struct step *s)
     if (s->fact->role != 2)
         return;
     term_led(s, s->fact->term, RAFT_HOW_STATED);
-    if (!on_disk(s->fact))
+    if (!raft_fact_is_of_file(s->fact))
         pages_each(&s->node->log, slot_led, &(struct holder){s, s->fact->term});
 }
 
@@ -427,9 +422,10 @@ static void fact_rewritten(struct step *s)
 
 static void fact_commit(struct step *s)
 {
-    uint64_t *stated = &s->node->stated_commit[on_disk(s->fact)], before = *stated;
+    const bool on_disk = raft_fact_is_of_file(s->fact);
+    uint64_t *stated = &s->node->stated_commit[on_disk], before = *stated;
     *stated = s->fact->index;
-    if (s->fact->index < before && !on_disk(s->fact)) /* it is volatile: in a file it is a hint for the next start */
+    if (s->fact->index < before && !on_disk) /* it is volatile: in a file it is a hint for the next start */
         raft_properties_check(s->model, &(struct raft_change){.kind = RAFT_CHANGE_COMMIT, .cluster = s->node->cluster,
                                                               .witness = step_witness(s, RAFT_HOW_COMMITTED, true),
                                                               .before = before, .now = s->fact->index});
@@ -623,12 +619,11 @@ void raft_model_pardon(struct raft_model *m)
 /* A leader that others heard is the recorded node with that id, if there is one. */
 static void heard_resolve(struct raft_cluster *c, struct raft_leader *leader)
 {
-    for (size_t i = 0; leader->id[0] && i < c->peers; i++) {
-        if (c->peer[i].node < 0 || strcmp(c->peer[i].id, leader->id) != 0)
-            continue;
-        leader->witness.node = (uint16_t)c->peer[i].node;
-        leader->id[0] = 0;
-    }
+    const int node = leader->id[0] ? raft_cluster_peer_node(c, leader->id) : -1;
+    if (node < 0)
+        return;
+    leader->witness.node = (uint16_t)node;
+    leader->id[0] = 0;
 }
 
 /* Whether all the nodes have told their ids, so that an id that is nobody's is somebody else. */

@@ -313,6 +313,8 @@ uint64_t raft_node_denied(const struct raft_model *m, const struct raft_node *n)
 /* First of the entries seen at an index, NULL if none. It stays until the end of the step. */
 struct raft_variant *raft_cluster_entries(struct raft_cluster *c, uint64_t index);
 struct raft_term *raft_cluster_term(struct raft_cluster *c, uint64_t term); /* NULL: nothing known of it */
+struct raft_peer *raft_cluster_peer(const struct raft_cluster *c, const char *id); /* NULL: nobody has named the id */
+int raft_cluster_peer_node(const struct raft_cluster *c, const char *id);          /* -1: not recorded, or unknown */
 /* The Go test that made the cluster; NULL if that is not known. */
 const char *raft_cluster_test(const struct raft_cluster *c);
 /* The vote that a leader, by its id, gave itself: where its candidacy began. NULL: not seen. */
@@ -326,5 +328,11 @@ bool raft_variant_shows(const struct raft_variant *v, uint64_t digest, const cha
 /* Whether two entries of one index are different entries, as two witnesses show them. */
 bool raft_entries_differ(const struct raft_variant *a, const struct raft_witness *wa, const struct raft_variant *b,
                          const struct raft_witness *wb);
+
+/* Shown by a file of the node, not stated or sent. */
+static inline bool raft_fact_is_of_file(const struct raft_fact *fact)
+{
+    return fact->written || fact->durable || fact->loaded;
+}
 
 #endif

@@ -416,7 +416,7 @@ static void see_kind(const struct sight *s)
     } else if (fact->kind == RAFT_FACT_ROLE && fact->role == ROLE_LEADER && fact->term) {
         reign_of(s, fact->term, s->member->node);
     } else if (fact->kind == RAFT_FACT_COMMIT && s->cluster->reigns) {
-        reign_current(s->cluster)->shows_commits |= !fact->written && !fact->durable && !fact->loaded;
+        reign_current(s->cluster)->shows_commits |= !raft_fact_is_of_file(fact);
     }
 }
 

@@ -39,6 +39,19 @@ void rules_init(struct raft_model *m)
         m->rule_state[i] = xcalloc(1, families[i]->size);
 }
 
+bool raft_cluster_is_accused(const struct raft_model *m, size_t cluster)
+{
+    for (size_t i = 0; i < m->findings; i++) {
+        if (m->finding[i].cluster == cluster)
+            return true;
+    }
+    for (size_t i = 0; i < m->breaks; i++) {
+        if (m->rule_break[i].cluster == cluster)
+            return true;
+    }
+    return false;
+}
+
 void rules_before(struct step *s)
 {
     if (s->model->unjudged)

@@ -165,4 +165,7 @@ void rules_restart(struct step *s);
 void rules_finish(struct raft_model *m);
 void rules_fini(struct raft_model *m);
 
+/* Whether the cluster has a finding or a broken rule. */
+bool raft_cluster_is_accused(const struct raft_model *m, size_t cluster);
+
 #endif

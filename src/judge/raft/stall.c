@@ -410,11 +410,8 @@ static void find_member(const struct search *s, struct stall_period p, const str
 
 static bool has_spoken(const struct raft_cluster *c, const char *id)
 {
-    for (size_t i = 0; i < c->peers; i++) {
-        if (!strcmp(c->peer[i].id, id))
-            return c->peer[i].heard || c->peer[i].node >= 0;
-    }
-    return false;
+    const struct raft_peer *peer = raft_cluster_peer(c, id);
+    return peer && (peer->heard || peer->node >= 0);
 }
 
 /* Members of the leader's configuration from which nothing was ever heard. */

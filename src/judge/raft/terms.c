@@ -100,16 +100,28 @@ bool raft_vote_elected(const struct raft_term *t, const struct raft_vote *v, con
     return true;
 }
 
-static struct raft_peer *peer_make(struct step *s, const char *id)
+struct raft_peer *raft_cluster_peer(const struct raft_cluster *c, const char *id)
 {
-    struct raft_cluster *c = s->cluster;
     for (size_t i = 0; i < c->peers; i++) {
         if (text_is(c->peer[i].id, id))
             return &c->peer[i];
     }
-    if (c->peers == CLUSTER_PEERS)
-        return NULL;
-    struct raft_peer *peer = ARRAY_ADD(c->peer, c->peers);
+    return NULL;
+}
+
+int raft_cluster_peer_node(const struct raft_cluster *c, const char *id)
+{
+    const struct raft_peer *peer = raft_cluster_peer(c, id);
+    return peer ? peer->node : -1;
+}
+
+static struct raft_peer *peer_make(struct step *s, const char *id)
+{
+    struct raft_cluster *c = s->cluster;
+    struct raft_peer *peer = raft_cluster_peer(c, id);
+    if (peer || c->peers == CLUSTER_PEERS)
+        return peer;
+    peer = ARRAY_ADD(c->peer, c->peers);
     *peer = (struct raft_peer){.node = -1};
     snprintf(peer->id, sizeof peer->id, "%s", id);
     return peer;
@@ -214,11 +226,8 @@ const struct raft_dialect *step_dialect(const struct step *s)
 
 struct raft_node *step_node(const struct step *s, const char *id)
 {
-    for (size_t i = 0; i < s->cluster->peers; i++) {
-        if (s->cluster->peer[i].node >= 0 && strcmp(s->cluster->peer[i].id, id) == 0)
-            return &s->model->node[s->cluster->peer[i].node];
-    }
-    return NULL;
+    const int node = raft_cluster_peer_node(s->cluster, id);
+    return node >= 0 ? &s->model->node[node] : NULL;
 }
 
 const char *step_peer(const struct step *s, const char *id)

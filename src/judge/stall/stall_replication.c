@@ -269,17 +269,6 @@ struct stall_outcome stall_explain_no_commit(const struct stall_inquiry *q)
 
 /* ---- one member is left behind ---- */
 
-static bool lists(const char *members, const char *id)
-{
-    char other[RAFT_NODE_NAME];
-    bool votes;
-    while (members && members_next(&members, other, &votes)) {
-        if (!strcmp(other, id))
-            return true;
-    }
-    return false;
-}
-
 /* Some leaders add a server only after it has caught up. Its absence from the configuration is then an effect of the
  * transfer. The hidden reasons keep their shape, so that the fingerprint stays. */
 static void blame_catch_up(const struct stall_inquiry *q, const struct stall_member *m)
@@ -304,13 +293,13 @@ static struct stall_outcome explain_non_member(const struct stall_inquiry *q, co
     const struct stall_node *leading = stall_evidence_node(q->evidence, leader);
     const struct stall_node *state = stall_evidence_node(q->evidence, m->node);
     const struct stall_tally *asked = &link_from(q, m)->sent[TRAFFIC_ANY];
-    const bool was_member = lists(leading->members_before, m->id) || q->stall->period.held;
+    const bool was_member = members_lists(leading->members_before, m->id) || q->stall->period.held;
     const uint64_t last_try = MAX(asked->last.time, state->candidacies.last.time);
     if (was_member && last_try < stall_window_middle(stall_evidence_window(q))) /* it accepts its removal */
         return (struct stall_outcome){.is_stall = false};
 
     stall_add(q, REASON_NON_MEMBER, .at = asked->last, .node = m->name, .peer = stall_name(q, leader),
-              .index = lists(leading->members_before, m->id) ? leading->members_index : 0);
+              .index = members_lists(leading->members_before, m->id) ? leading->members_index : 0);
     if (asked->count)
         stall_add_more(q, REASON_NON_MEMBER_ASKS, .count = asked->count);
     else
@@ -330,7 +319,7 @@ static struct stall_outcome explain_non_member(const struct stall_inquiry *q, co
     struct stall_outcome outcome = stall_outcome(q, RAFT_L16);
     if (has_new_id)
         outcome.shape = SHAPE_NEW_ID;
-    else if (!lists(leading->members_before, m->id))
+    else if (!members_lists(leading->members_before, m->id))
         blame_catch_up(q, m);
     q->stall->is_failure &= has_new_id || (asked->count >= STALL_REPEATS && !state->candidacies.count);
     return outcome;
@@ -392,7 +381,7 @@ struct stall_outcome stall_explain_member(const struct stall_inquiry *q)
 
     p->from = MAX(p->from, q->evidence->from);
     add_member(q, &m);
-    if (members && *m.id && !lists(members, m.id)) /* A leader owes a removed node no retry. */
+    if (members && *m.id && !members_lists(members, m.id)) /* A leader owes a removed node no retry. */
         return p->is_timeless && p->is_ignored ? (struct stall_outcome){.is_stall = false} : explain_non_member(q, &m);
 
     const struct lag lag = add_lag(q, &m);

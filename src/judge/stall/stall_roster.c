@@ -141,16 +141,6 @@ static bool has_node_without_id(const struct stall_inquiry *q)
     return false;
 }
 
-static const struct raft_peer *peer_with_id(const struct stall_inquiry *q, const char *id)
-{
-    const struct raft_cluster *c = &q->model->cluster[q->evidence->cluster];
-    for (size_t i = 0; i < c->peers; i++) {
-        if (!strcmp(c->peer[i].id, id))
-            return &c->peer[i];
-    }
-    return NULL;
-}
-
 static struct stall_member member_make(const char *id, const char *name, int node, enum stall_identity identity)
 {
     struct stall_member m = {.node = node, .identity = identity};
@@ -166,7 +156,7 @@ struct stall_member stall_member_of_node(const struct stall_inquiry *q, int node
 
 struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char *id)
 {
-    const struct raft_peer *peer = peer_with_id(q, id);
+    const struct raft_peer *peer = raft_cluster_peer(&q->model->cluster[q->evidence->cluster], id);
     int node = node_with_id(q, id);
     if (node >= 0 && is_running(q, (size_t)node))
         return stall_member_of_node(q, node);

@@ -47,12 +47,7 @@ int step_id_node(const struct step_names *n, int node, const char *id)
 {
     if ((size_t)node >= n->model->nodes)
         return -1;
-    const struct raft_cluster *c = &n->model->cluster[n->model->node[node].cluster];
-    for (size_t i = 0; i < c->peers; i++) {
-        if (text_is(c->peer[i].id, id))
-            return c->peer[i].node;
-    }
-    return -1;
+    return raft_cluster_peer_node(&n->model->cluster[n->model->node[node].cluster], id);
 }
 
 const char *step_id_name(const struct step_names *n, int node, const char *id)

@@ -298,7 +298,7 @@ static void machine_snapshot(struct step *s, struct apply *a)
     const struct raft_fact *f = s->fact;
     if (m && m->is_fed)
         return;
-    if (m && f->index < m->applied && !f->written && !f->durable && !f->loaded) {
+    if (m && f->index < m->applied && !raft_fact_is_of_file(f)) {
         m->late = f->index;
         m->late_applied = m->applied;
         m->late_at = step_witness(s, RAFT_HOW_SNAPSHOT, true);

@@ -19,11 +19,6 @@ struct sources {
     struct voted_for stated, stored;
 };
 
-static bool is_stored(const struct raft_fact *f)
-{
-    return f->written || f->durable || f->loaded;
-}
-
 /* A record with a term and no vote gives only a term. If it has a vote, that is the next fact. */
 static bool shows_no_vote(const struct raft_fact *f)
 {
@@ -44,7 +39,7 @@ static void vote_follow(struct step *s, struct voted_for *v)
         v->is_reported = false;
         text_copy(f->peer, v->candidate, sizeof v->candidate);
     } else if (shows_no_vote(f) && *v->candidate && f->term == v->term && !was_cleared && s->node->heard <= v->term) {
-        v->cleared = step_witness(s, is_stored(f) ? RAFT_HOW_WRITTEN : RAFT_HOW_STATED, true);
+        v->cleared = step_witness(s, raft_fact_is_of_file(f) ? RAFT_HOW_WRITTEN : RAFT_HOW_STATED, true);
     }
 }
 
@@ -93,7 +88,7 @@ static void before(struct step *s, void *state)
     second_vote_explain(s, own->stated.cleared.how != RAFT_HOW_NONE ? &own->stated : &own->stored);
     check_cleared(s, &own->stated);
     check_cleared(s, &own->stored);
-    vote_follow(s, is_stored(s->fact) ? &own->stored : &own->stated);
+    vote_follow(s, raft_fact_is_of_file(s->fact) ? &own->stored : &own->stated);
 }
 
 const struct raft_rules rules_cleared = {

@@ -36,16 +36,12 @@ void doubt_keep(struct step *s, struct each *doubts, uint64_t index, bool (*has)
     }
 }
 
-static bool had(void *who, const char *id)
-{
-    return members_has(who, id);
-}
-
 static bool is_over(const struct raft_book *b, struct doubt *d, const struct raft_members *at)
 {
     bool is_majority = false;
     for (const struct raft_members *m = b->members; m <= at; m++)
-        is_majority |= (m == at || members_alone(b, m, d->index)) && members_majority(m->text, had, d->who);
+        is_majority |=
+            (m == at || members_alone(b, m, d->index)) && members_majority(m->text, members_test_has, d->who);
     return is_majority;
 }
 
@@ -55,7 +51,7 @@ static void unsent_settle(struct step *s, struct doubt *d)
     const struct raft_members *next = members_at(&s->node->book, UINT64_MAX);
     if (!next || next->index <= d->last)
         return;
-    const bool fits = d->term == s->node->leading && members_majority(next->text, had, d->who);
+    const bool fits = d->term == s->node->leading && members_majority(next->text, members_test_has, d->who);
     for (size_t i = 0; fits && i < s->model->breaks; i++) {
         struct raft_break *b = &s->model->rule_break[i];
         b->harmless |=

@@ -342,12 +342,9 @@ static bool votes_stated(const struct step *s, const struct votes *votes, const 
     while (members_next(&members, id, &is_member)) {
         if (!is_member || strcmp(id, s->node->id) == 0)
             continue;
-        stated = false;
-        for (size_t i = 0; i < s->cluster->peers; i++) {
-            const struct raft_peer *p = &s->cluster->peer[i];
-            const struct voter *v = p->node >= 0 && strcmp(p->id, id) == 0 ? each_at(&votes->voter, (size_t)p->node) : NULL;
-            stated |= (v && v->casts) || (all_report && p->node >= 0 && strcmp(p->id, id) == 0);
-        }
+        const int node = raft_cluster_peer_node(s->cluster, id);
+        const struct voter *v = node >= 0 ? each_at(&votes->voter, (size_t)node) : NULL;
+        stated = (v && v->casts) || (all_report && node >= 0);
         if (!stated)
             return false;
     }

@@ -50,17 +50,12 @@ void reason_members(const struct step *s, struct raft_break *b, const struct raf
     break_reason(b, &m->at, "has the configuration of index {}: {}", say_index(m->index), say_sentence(&names));
 }
 
-static bool is_voter_of(void *text, const char *id)
-{
-    return members_has(text, id);
-}
-
 /* A change of non-voters changes no majority, so it need not wait, and no other change need wait for it. */
 static bool keeps_voters(const struct raft_members *old, const struct raft_members *now)
 {
     if (strchr(old->text, '|') || strchr(now->text, '|'))
         return strcmp(old->text, now->text) == 0;
-    return members_all(old->text, is_voter_of, now->text) && members_all(now->text, is_voter_of, old->text);
+    return members_all(old->text, members_test_has, now->text) && members_all(now->text, members_test_has, old->text);
 }
 
 /* The configuration that introduced the voters of `m`, as far as the node's configurations are known. */

@@ -188,7 +188,7 @@ struct late {
 
 static bool is_stated_append(const struct raft_fact *f)
 {
-    return f->kind == RAFT_FACT_APPEND && !f->written && !f->durable && !f->loaded && !f->again;
+    return f->kind == RAFT_FACT_APPEND && !raft_fact_is_of_file(f) && !f->again;
 }
 
 /* NULL: it did not. */
@@ -355,8 +355,8 @@ static void before(struct step *s, void *state)
     (void)state;
     if (drops_unstored(s))
         return;
-    if (!slot || slot->earlier || s->fact->is_unordered || s->fact->written || s->fact->durable || s->fact->loaded ||
-        n->book.exchanges || !n->term || n->leading == n->term || has_two_leaders(s, n->term))
+    if (!slot || slot->earlier || s->fact->is_unordered || raft_fact_is_of_file(s->fact) || n->book.exchanges ||
+        !n->term || n->leading == n->term || has_two_leaders(s, n->term))
         return;
     for (size_t i = s->cluster->first_node; i < s->cluster->end_node; i++) {
         struct raft_node *leader = &m->node[i];

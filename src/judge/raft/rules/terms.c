@@ -220,7 +220,7 @@ static void check_candidate(struct step *s, struct speaker *p, const struct raft
 static void check_fall(struct step *s, struct speaker *p)
 {
     const struct raft_fact *f = s->fact;
-    if (f->written || f->durable || f->loaded || !f->term)
+    if (raft_fact_is_of_file(f) || !f->term)
         return;
     if (f->term >= p->stated) {
         p->stated = f->term;

@@ -191,12 +191,8 @@ static void voted_behind(struct step *s, const struct vote_asked *asked, uint64_
 
 static struct voter *voter_named(struct votes *votes, const struct step *s, const char *id)
 {
-    for (size_t i = 0; i < s->cluster->peers; i++) {
-        const struct raft_peer *p = &s->cluster->peer[i];
-        if (p->node >= 0 && strcmp(p->id, id) == 0)
-            return each_at(&votes->voter, (size_t)p->node);
-    }
-    return NULL;
+    const int node = raft_cluster_peer_node(s->cluster, id);
+    return node >= 0 ? each_at(&votes->voter, (size_t)node) : NULL;
 }
 
 /* A reply may be seen some time after the decision. A leader of this term or a later one may have changed the log since. */
