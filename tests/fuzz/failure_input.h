@@ -18,8 +18,9 @@ static inline void failure_input(const uint8_t *data, size_t size, int status, s
     struct said *said = said_create();
     size_t count;
     *f = (struct failure){.failed = true, .command = {.process = 1}, .item = calloc(FAILURE_ITEMS, sizeof *f->item)};
-    if (!said || !from.go || !f->item || !endings_init(&n, &process, 1))
+    if (!from.go || !f->item)
         abort();
+    endings_init(&n, &process, 1);
     for (size_t i = 0; i < size;) {
         size_t length = 0;
         if (data[i] == 1 || data[i] == 2)

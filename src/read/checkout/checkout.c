@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "checkout/rebuild.h"
@@ -117,7 +116,7 @@ static bool entry_write(const struct rebuild *disk, const struct disk_file *file
 {
     file_parents_make(path);
     if (file->is_directory)
-        return !mkdir(path, 0700) || errno == EEXIST;
+        return file_directory_make(path);
 
     const int descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (descriptor < 0)

@@ -1,6 +1,5 @@
 #include "failure/apply_stack.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -45,7 +44,7 @@ static void function_see(struct apply_stack *s, const char *line, const char *en
 {
     for (int parts = 0; parts < 2 && !s->is_open && end > line; parts++) {
         const char *name = end;
-        while (name > line && (isalnum((unsigned char)name[-1]) || name[-1] == '_'))
+        while (name > line && text_is_in_word(name[-1]))
             name--;
         if (is_snapshot_function(name, (size_t)(end - name))) {
             *s->function = '\0';

@@ -1,6 +1,7 @@
 /* Of all that was found, one item for each failure, the one to tell first in front. */
 #include "failure/internal.h"
 #include "log/words.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #include <signal.h>
@@ -32,7 +33,7 @@ bool failure_same_test(const char *a, const char *b)
     return (!i && !j) || (i && strchr(signs, a[i - 1])) || (j && strchr(signs, b[j - 1]));
 }
 
-static bool is_parent(const char *parent, const char *test)
+bool failure_is_subtest(const char *test, const char *parent)
 {
     return *parent && text_is_below(test, parent);
 }
@@ -104,9 +105,9 @@ int choose_compare(const void *one, const void *other)
     if (is_last_words(a) != is_last_words(b))
         return is_last_words(a) - is_last_words(b);
 
-    int later = (a->time > b->time) - (a->time < b->time);
+    int later = NUMBER_ORDER(a->time, b->time);
     if (!later)
-        later = (a->order > b->order) - (a->order < b->order);
+        later = NUMBER_ORDER(a->order, b->order);
     return is_last_words(a) ? -later : later;
 }
 
@@ -138,7 +139,7 @@ static bool lacks_extension(const struct failure_item *part, const struct failur
 static bool is_same(const struct failure_item *a, const struct failure_item *b)
 {
     if (a->test[0] && b->test[0])
-        return failure_same_test(a->test, b->test) || is_parent(b->test, a->test) || lacks_extension(b, a);
+        return failure_same_test(a->test, b->test) || failure_is_subtest(a->test, b->test) || lacks_extension(b, a);
     return same_words(a->message, b->message) || same_words(b->message, a->message);
 }
 
@@ -172,7 +173,7 @@ static bool is_around(const struct said_failure *found, size_t count, const stru
 {
     for (size_t i = 0; f->is_go && f->weight == WEIGHT_GO_LINE && i < count; i++) {
         const struct said_failure *part = &found[i];
-        if (part->is_go && part->item.process == f->item.process && is_parent(f->item.test, part->item.test))
+        if (part->is_go && part->item.process == f->item.process && failure_is_subtest(part->item.test, f->item.test))
             return true;
     }
     return false;

@@ -8,6 +8,8 @@
 #include <strings.h>
 
 #include "failure/frames.h"
+#include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 /* ---- data races: Go's race detector and ThreadSanitizer write the same report ---- */
@@ -77,8 +79,8 @@ static void race_begin(struct said *w, struct voice *v)
     if (w->races == FAILURE_ITEMS)
         return;
     if (!w->race)
-        w->race = calloc(FAILURE_ITEMS, sizeof *w->race);
-    v->race = w->race ? &w->race[w->races++] : NULL;
+        w->race = xcalloc(FAILURE_ITEMS, sizeof *w->race);
+    v->race = &w->race[w->races++];
     v->race_place = NULL;
     v->open->item.race = (unsigned)w->races;
 }
@@ -113,8 +115,8 @@ static void leak_continue(struct failure_leak *leak, const char *line)
 static void leak_begin(struct said *w, struct voice *v, const char *line)
 {
     if (!w->leak)
-        w->leak = calloc(FAILURE_ITEMS, sizeof *w->leak);
-    if (!w->leak || w->leaks == FAILURE_ITEMS)
+        w->leak = xcalloc(FAILURE_ITEMS, sizeof *w->leak);
+    if (w->leaks == FAILURE_ITEMS)
         return;
 
     v->leak = &w->leak[w->leaks++];
@@ -146,7 +148,7 @@ static int by_order(const void *one, const void *other)
 {
     const struct said_failure *a = one;
     const struct said_failure *b = other;
-    return (a->order > b->order) - (a->order < b->order);
+    return NUMBER_ORDER(a->order, b->order);
 }
 
 static void panics_list(struct failure *f, struct said_failure *found, size_t count)
@@ -154,7 +156,7 @@ static void panics_list(struct failure *f, struct said_failure *found, size_t co
     size_t panics = 0;
     for (size_t i = 0; i < count; i++)
         panics += found[i].raised.line != 0;
-    f->panic = panics ? calloc(panics, sizeof *f->panic) : NULL;
+    f->panic = panics ? xcalloc(panics, sizeof *f->panic) : NULL;
     if (!f->panic)
         return;
 

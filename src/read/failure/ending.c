@@ -9,19 +9,20 @@
 #include "failure/command.h"
 #include "store/passed.h"
 #include "trace/numbers.h"
+#include "util/alloc.h"
+#include "util/text.h"
 
 #define TIMED_OUT 124 /* of drd record --timeout, and of timeout(1) */
 
-bool endings_init(struct endings *n, const struct store_process *process, size_t count)
+void endings_init(struct endings *n, const struct store_process *process, size_t count)
 {
     *n = (struct endings){.process = process,
                           .count = count,
-                          .status = calloc(count + 1, sizeof *n->status),
-                          .sent = calloc(count + 1, sizeof *n->sent),
-                          .conduct = calloc(count + 1, sizeof *n->conduct)};
-    for (size_t i = 0; n->status && i < count; i++)
+                          .status = xcalloc(count + 1, sizeof *n->status),
+                          .sent = xcalloc(count + 1, sizeof *n->sent),
+                          .conduct = xcalloc(count + 1, sizeof *n->conduct)};
+    for (size_t i = 0; i < count; i++)
         n->status[i] = process[i].status;
-    return n->status && n->sent && n->conduct;
 }
 
 /* A parent may have been recorded before its child was known: then the child's status stands in the wait alone. */
@@ -80,7 +81,7 @@ static bool lived(const struct store_process *p, uint64_t time)
 
 static bool has_name(const struct store_process *p, struct trace_bytes node)
 {
-    return node.data && strlen(p->node) == node.length && !memcmp(p->node, node.data, node.length);
+    return node.data && text_bytes_are(node.data, node.length, p->node);
 }
 
 /* What `drd fault` or a fault model did to a node. The last event of a node that waited may be long before that. */

@@ -124,17 +124,15 @@ static bool read_all(struct failure *f, struct store *s, struct endings *n, stru
 static bool read_items(struct failure *f, struct store *s, struct endings *n, int harmless_signal, struct drd_error *e)
 {
     struct said *w = said_create();
-    if (w) {
-        w->harmless_signal = harmless_signal;
-        w->owners.is_old = f->former & FAILURE_OLD_OWNERS;
-        w->choice.is_old = f->former & FAILURE_OLD_CHOICE;
-        w->output.is_old = f->former & FAILURE_OLD_OUTPUT;
-        w->words.is_old = f->former & FAILURE_OLD_ENDS;
-        w->go.is_old = f->former & ~(unsigned)FAILURE_OLD_ENDS;
-    }
+    w->harmless_signal = harmless_signal;
+    w->owners.is_old = f->former & FAILURE_OLD_OWNERS;
+    w->choice.is_old = f->former & FAILURE_OLD_CHOICE;
+    w->output.is_old = f->former & FAILURE_OLD_OUTPUT;
+    w->words.is_old = f->former & FAILURE_OLD_ENDS;
+    w->go.is_old = f->former & ~(unsigned)FAILURE_OLD_ENDS;
     n->signs = xcalloc(n->count + 1, sizeof *n->signs);
-    f->item = malloc(FAILURE_ITEMS * sizeof *f->item); /* each is written when it is added */
-    bool good = w && f->item ? read_all(f, s, n, w, e) : error_set(e, DRD_EXIT_FATAL, "out of memory");
+    f->item = xmalloc(FAILURE_ITEMS * sizeof *f->item); /* each is written when it is added */
+    bool good = read_all(f, s, n, w, e);
     f->has_changed_owners = good && w->owners.has_changed;
     f->has_changed_output = good && w->output.has_changed;
     free(n->signs);
@@ -227,11 +225,11 @@ bool failure_read_by(struct failure *f, struct store *s, const struct store_proc
 {
     struct endings n;
     *f = (struct failure){.former = former};
-    bool good = endings_init(&n, process, count) || error_set(e, DRD_EXIT_FATAL, "out of memory");
+    endings_init(&n, process, count);
     n.is_as_before = former & FAILURE_OLD_ENDS;
     n.begins_with_node = !n.is_as_before && failure_begins_with_node(s, process, count);
     struct workload_log workload = {0};
-    good = good && workload_log_read(&workload, s, process, count, e) && read_run(f, s, &n, &workload, e);
+    const bool good = workload_log_read(&workload, s, process, count, e) && read_run(f, s, &n, &workload, e);
     f->endings = (struct failure_endings){n.status, n.sent, n.conduct, former & FAILURE_OLD_CHOICE, n.begins_with_node};
     f->workload = workload;
     if (!good) {
@@ -254,7 +252,8 @@ void failure_read_threads(struct failure *f, struct store *s, const struct store
     assert(!f->item && !f->thread);
     struct endings n;
     struct failure read = {0};
-    if (endings_init(&n, process, count) && read_items(&read, s, &n, 0, NULL)) {
+    endings_init(&n, process, count);
+    if (read_items(&read, s, &n, 0, NULL)) {
         f->thread = read.thread;
         f->threads = read.threads;
         read.thread = NULL;
@@ -272,8 +271,6 @@ bool failure_read(struct failure *f, struct store *s, const struct store_process
 static void read_text(struct failure *f, const char *text, struct passages *passages)
 {
     struct said *w = said_create();
-    if (!w)
-        out_of_memory(sizeof *w);
     *f = (struct failure){.failed = true, .command.process = 1, .item = xmalloc(FAILURE_ITEMS * sizeof *f->item)};
     w->passages = passages;
     said_feed(w, &(struct said_source){.process = 1, .output = 1}, text, strlen(text));

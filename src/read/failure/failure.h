@@ -211,7 +211,7 @@ struct failure {
 };
 
 /* Find it in what the processes of a run wrote. Reads all their output, in constant memory. `process` is the
- * run's, as store_processes gives it. False: damaged run, out of memory; nothing needs to be freed then. */
+ * run's, as store_processes gives it. False: damaged run; nothing needs to be freed then. */
 bool failure_read(struct failure *f, struct store *s, const struct store_process *process, size_t count,
                   struct drd_error *e);
 bool failure_read_by(struct failure *f, struct store *s, const struct store_process *process, size_t count,
@@ -223,6 +223,7 @@ void failure_read_test(struct failure *f, const char *text);
 void failure_fini(struct failure *f);
 /* Runners spell one test in several ways: "TestRing.test_a", "ring.py::TestRing::test_a". */
 bool failure_same_test(const char *a, const char *b);
+bool failure_is_subtest(const char *test, const char *parent); /* "TestVote/late" is one of "TestVote" */
 /* The item of the test that a further error or a mistaken line belongs to. */
 const struct failure_item *failure_first_of_test(const struct failure *f, const struct failure_item *other);
 /* Whether the first item is a failed check, and the crash of this process ended another test. */

@@ -2,12 +2,12 @@
 #include "failure/internal.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "failure/frames.h"
 #include "failure/node_list.h"
+#include "util/text.h"
 
 #define JOINED_MOST 220 /* bytes of a message to which more is added */
 #define WEIGHT_TEST 20  /* the name of a test that failed, and nothing more */
@@ -18,18 +18,13 @@
 #define LINE_PREFIX_MOST 512 /* bytes before the message: a time, a file, a test */
 #define NO_BREAK_SPACE "\xc2\xa0"
 
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
-
 /* One line, single blanks, whole characters. */
 void found_text(char *out, size_t size, const char *text, size_t length)
 {
     size_t used = 0;
     size_t i = 0;
     for (; i < length && text[i] && used + 1 < size; i++) {
-        if (!is_blank(text[i]))
+        if (!isblank((unsigned char)text[i]))
             out[used++] = text[i];
         else if (used && out[used - 1] != ' ')
             out[used++] = ' ';
@@ -247,7 +242,7 @@ void found_go_on(struct voice *v, const struct match *m)
     found_text(more, sizeof more, m->message.at, m->message.length);
     size_t used = strlen(f->item.message);
     if (used + strlen(more) + 2 < JOINED_MOST)
-        snprintf(f->item.message + used, sizeof f->item.message - used, "%s%s", used ? " " : "", more);
+        text_appendf(f->item.message, sizeof f->item.message, "%s%s", used ? " " : "", more);
 }
 
 /* "got: 3", "expected : 4" */
@@ -257,7 +252,7 @@ static bool is_labelled(const char *text)
     while (isalpha((unsigned char)text[length]))
         length++;
     const char *behind = text + length + strspn(text + length, " \t");
-    return length && *behind == ':' && is_blank(behind[1]);
+    return length && *behind == ':' && isblank((unsigned char)behind[1]);
 }
 
 /* Of a difference only the lines that differ count: "-want" and "+got" stand below other lines of a value. */
@@ -268,7 +263,7 @@ bool found_announced(struct voice *v, const char *line)
     while (!strncmp(text, NO_BREAK_SPACE, sizeof NO_BREAK_SPACE - 1)) /* of go-cmp */
         text += sizeof NO_BREAK_SPACE - 1;
     size_t length = f ? strlen(f->item.message) : 0;
-    bool is_marked = strchr("-+", *text) && (is_blank(text[1]) || text[1] & 0x80);
+    bool is_marked = strchr("-+", *text) && (isblank((unsigned char)text[1]) || text[1] & 0x80);
     bool is_legend =
         strcasestr(text, "expected") && strcasestr(text, "actual") && strspn(text, "+-"); /* of the marks */
     if (!length || !*text || v->told > ANNOUNCED_LINES || is_legend)
@@ -307,7 +302,7 @@ static void test_of_frame(struct failure_item *item, const struct match *m)
     if (!at || !is_test_file || item->test[0] || at + 5 >= end || islower((unsigned char)at[5]))
         return;
     size_t length = 1;
-    while (at + 1 + length < end && (isalnum((unsigned char)at[1 + length]) || at[1 + length] == '_'))
+    while (at + 1 + length < end && text_is_in_word(at[1 + length]))
         length++;
     found_text(item->test, sizeof item->test, at + 1, length);
 }

@@ -41,11 +41,9 @@ static const char *const patterns[] = {
 /* Of Elixir's and Erlang's own applications the file alone does not tell whose it is. */
 static void mark_elixir(const char *app, struct match *out)
 {
-    static const char *const own[] = {"(elixir ", "(stdlib ", "(kernel ", "(ex_unit ", "(logger ", "(mix "};
-    for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
-        if (text_starts(app, own[i]))
-            out->file = (struct match_text){app, (size_t)(out->file.at + out->file.length - app)};
-    }
+    static const char *const own[] = {"(elixir ", "(stdlib ", "(kernel ", "(ex_unit ", "(logger ", "(mix ", NULL};
+    if (text_starts_any(app, own))
+        out->file = (struct match_text){app, (size_t)(out->file.at + out->file.length - app)};
 }
 
 bool frame_read(const char *line, const char *previous, struct match *out)

@@ -28,7 +28,7 @@ struct endings {
     bool is_live;             /* The command is still being recorded. */
     struct step_signs *signs; /* of each process, while the output is read */
 };
-bool endings_init(struct endings *n, const struct store_process *process, size_t count);
+void endings_init(struct endings *n, const struct store_process *process, size_t count);
 void endings_see(struct endings *n, size_t which, const struct trace_event *event);
 /* Before any event was seen: the command passed, no process crashed, and no event can say otherwise. */
 bool endings_are_calm(const struct endings *n, struct store *s);
@@ -198,8 +198,8 @@ struct said {
     struct passages *passages;    /* NULL: none are collected */
     uint64_t shapes[SHAPES / 64]; /* of lines that were seen, by hash */
     struct voice voice[VOICES];
-    struct lines lines[3]; /* by output */
-    bool has_names[3];     /* by output: all lines so far begin with who wrote them, "[n1] " */
+    struct lines lines[3];    /* by output */
+    bool has_names[3];        /* by output: all lines so far begin with who wrote them, "[n1] " */
     bool has_java_summary[3]; /* by output: the current lines are a message whose summary was read */
     struct report *report[3];
     struct report_sink sink;

@@ -2,12 +2,14 @@
 
 #include <string.h>
 
+#include "util/text.h"
+
 #define DUMP_START "Full thread dump "
 
 static bool write_starts(const struct trace_event *write, const char *text)
 {
     const struct trace_bytes data = write->input[1];
-    return data.data && data.length >= strlen(text) && !memcmp(data.data, text, strlen(text));
+    return data.data && text_bytes_start(data.data, data.length, text);
 }
 
 bool java_dump_begins(const struct trace_event *write)

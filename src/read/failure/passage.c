@@ -15,16 +15,6 @@
 #define GITHUB_MARK "##[error]"
 #define CREATED_BY "created by "
 
-static const char *unindented(const char *line)
-{
-    return line + strspn(line, BLANKS);
-}
-
-static const char *without(const char *start, const char *text)
-{
-    return text + (text_starts(text, start) ? strlen(start) : 0);
-}
-
 static size_t indent_of(const char *line)
 {
     size_t columns = 0;
@@ -37,7 +27,7 @@ static size_t indent_of(const char *line)
 static const char *with_tab(struct passages *all, const char *line)
 {
     *all->tabbed = '\t';
-    text_copy(unindented(line), all->tabbed + 1, sizeof all->tabbed - 1);
+    text_copy(text_unindented(line), all->tabbed + 1, sizeof all->tabbed - 1);
     return all->tabbed;
 }
 
@@ -153,7 +143,7 @@ static unsigned action_in(struct said *w, enum grammar_state state, const char *
 static unsigned heading_read(struct said *w, const char *line, struct site *at, const char **first)
 {
     struct match m;
-    const char *text = without("Error: ", without(GITHUB_MARK, unindented(line)));
+    const char *text = text_without(text_without(text_unindented(line), GITHUB_MARK), "Error: ");
     const unsigned action =
         (action_in(w, IN_GO_TEST, text, &m) & DO_GO_LINE) ?: (action_in(w, IN_GO_LINES, text, &m) & DO_GO_ERROR);
     if (!action || !m.file.at)
@@ -173,7 +163,7 @@ static bool message_continues(struct said *w, const char *line)
     struct site at;
     const char *first;
     const struct passages *all = w->passages;
-    const char *text = unindented(line);
+    const char *text = text_unindented(line);
     if (text_starts(text, "--- FAIL") || text_starts(text, "=== ") || text_is(text, "FAIL"))
         return false;
 
@@ -201,7 +191,7 @@ static void message_add(struct said *w, const char *text)
     p->is_of_testify |= label == DO_GO_ERROR;
     all->label = label ?: all->label;
     if (label && label != DO_ASIDE)
-        text = unindented(strchr(text, ':') + 1);
+        text = text_unindented(strchr(text, ':') + 1);
 
     if (!p->is_of_testify) {
         text_add(&p->text, text, "\n");
@@ -223,7 +213,7 @@ static bool message_see(struct said *w, const char *line)
     struct passages *all = w->passages;
     if (all->message && message_continues(w, line)) {
         all->message->more_lines++;
-        message_add(w, unindented(line));
+        message_add(w, text_unindented(line));
         return true;
     }
     all->message = NULL;
@@ -231,7 +221,7 @@ static bool message_see(struct said *w, const char *line)
     if (!all->heading)
         return false;
 
-    all->indent = indent_of(without(GITHUB_MARK, line));
+    all->indent = indent_of(text_without(line, GITHUB_MARK));
     all->message = passage_begin(all, PASSAGE_GO_MESSAGE, first, strlen(first));
     all->message->at = at;
     message_add(w, first);
@@ -254,12 +244,12 @@ static void dump_see(struct said *w, const char *line)
     struct passages *all = w->passages;
     const bool awaits_goroutine = all->dump && all->dump->kind == PASSAGE_GO_CRASH && !all->dump->stacks;
     const char *leak = awaits_goroutine ? NULL : strstr(line, "goleak: ");
-    if (line == unindented(line) && !awaits_goroutine && begins_crash(w, line))
+    if (line == text_unindented(line) && !awaits_goroutine && begins_crash(w, line))
         all->dump = passage_begin(all, PASSAGE_GO_CRASH, line, strlen(line));
     else if (leak)
         all->dump = passage_begin(all, PASSAGE_GO_LEAK, leak, strlen(leak));
     else if (all->dump)
-        goroutines_see(all, all->dump, unindented(line));
+        goroutines_see(all, all->dump, text_unindented(line));
 }
 
 /* ---- Java ---- */
@@ -278,7 +268,7 @@ static void exception_begin(struct said *w, const char *text)
         struct passage *p = all->exception = passage_begin(all, PASSAGE_EXCEPTION, text, length);
         p->is_assertion = is_assertion;
         p->lacks_message = !name[length];
-        text_add(&p->text, is_assertion ? unindented(without(":", name + length)) : name, " ");
+        text_add(&p->text, is_assertion ? text_unindented(text_without(name + length, ":")) : name, " ");
         stack_begin(p, p->first);
         if (is_short && action_in(w, IN_JAVA_TEST, text, &m) && m.file.at)
             frame_add(p, &m);
@@ -309,7 +299,7 @@ static bool exception_add(struct passages *all, const char *text)
 void passage_see(struct said *w, const char *line)
 {
     struct passages *all = w->passages;
-    const char *text = unindented(line);
+    const char *text = text_unindented(line);
     if (!*text)
         return;
 

@@ -70,7 +70,7 @@ static bool is_node(const struct phrase *p, const char *word, size_t length)
 {
     for (size_t i = 0; i < p->processes; i++) {
         const char *name = p->process[i].node;
-        if (name && strlen(name) == length && !memcmp(name, word, length))
+        if (name && text_bytes_are(word, length, name))
             return true;
     }
     return false;

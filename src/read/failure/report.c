@@ -7,6 +7,8 @@
 #include <sys/param.h>
 
 #include "results/xml_report.h"
+#include "util/alloc.h"
+#include "util/text.h"
 
 #define HELD_MOST 16 /* bytes that tell whether a line begins a document */
 
@@ -31,13 +33,11 @@ struct report {
 
 struct report *report_create(void)
 {
-    return calloc(1, sizeof(struct report));
+    return xcalloc(1, sizeof(struct report));
 }
 
 void report_destroy(struct report *r)
 {
-    if (!r)
-        return;
     xml_report_fini(&r->xml);
     free(r->held);
     free(r);
@@ -47,16 +47,7 @@ static bool hold(struct report *r, const char *data, size_t length)
 {
     if (r->length + length > REPORT_LONGEST)
         return false;
-    if (r->length + length > r->room) {
-        size_t room = r->room ? r->room : HELD_MOST;
-        while (room < r->length + length)
-            room *= 2;
-        char *more = realloc(r->held, room);
-        if (!more)
-            return false;
-        r->held = more;
-        r->room = room;
-    }
+    ARRAY_GROW(r->held, r->length + length, r->room);
     memcpy(r->held + r->length, data, length);
     r->length += length;
     return true;
@@ -75,7 +66,7 @@ static bool begins_xml(const char *text, size_t length)
 {
     static const char *const starts[] = {"<?xml ", "<testsuite", "<Catch", "<TestLog", "<test-run", "<assemblies"};
     for (size_t i = 0; i < sizeof starts / sizeof *starts; i++) {
-        if (length >= strlen(starts[i]) && !memcmp(text, starts[i], strlen(starts[i])))
+        if (text_bytes_start(text, length, starts[i]))
             return true;
     }
     return false;

@@ -29,7 +29,7 @@ struct report_sink {
 
 struct report; /* of one output of one process */
 
-struct report *report_create(void); /* NULL: out of memory */
+struct report *report_create(void);
 void report_destroy(struct report *r);
 void report_feed(struct report *r, const struct report_sink *sink, const char *data, size_t length, uint64_t event,
                  uint64_t time);

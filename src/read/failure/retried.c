@@ -14,15 +14,11 @@ static void add_name(struct retried_names *list, const struct match *m)
         found_text(list->name[list->count++], sizeof *list->name, m->test.at, m->test.length);
 }
 
-static bool is_part(const char *part, const char *test)
-{
-    return *test && text_is_below(part, test);
-}
-
 static bool has_name(const struct retried_names *list, const char *test)
 {
     for (size_t i = 0; i < list->count; i++) {
-        if (failure_same_test(list->name[i], test) || is_part(list->name[i], test) || is_part(test, list->name[i]))
+        if (failure_same_test(list->name[i], test) || failure_is_subtest(list->name[i], test) ||
+            failure_is_subtest(test, list->name[i]))
             return true;
     }
     return false;
@@ -55,7 +51,7 @@ static void see_failure(struct retried *r, const struct match *m)
 {
     for (size_t i = 0; m->test.at && i < r->passed.count; i++) {
         char *name = r->passed.name[i];
-        if (strlen(name) == m->test.length && !memcmp(name, m->test.at, m->test.length)) {
+        if (text_bytes_are(m->test.at, m->test.length, name)) {
             *name = '\0';
             r->attempts[i].until = 0;
         }

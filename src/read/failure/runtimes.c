@@ -169,7 +169,7 @@ void runtimes_drop_subtest(struct said *w, struct match_text *heading)
 
 static bool is_caret_line(const char *line)
 {
-    const char *carets = line + strspn(line, " \t");
+    const char *carets = text_unindented(line);
     return *carets && !carets[strspn(carets, "^")];
 }
 

@@ -9,6 +9,7 @@
 #include "failure/passage.h"
 #include "log/line.h"
 #include "results/prefix.h"
+#include "util/alloc.h"
 #include "util/state_marker.h"
 #include "util/text.h"
 
@@ -28,18 +29,17 @@ static const char *const marks[MARKS] = {"--- FAIL: ",     "--- PASS: ",        
                                          "panic: ",        "WARNING: DATA RACE", "[  FAILED  ",
                                          "*** FAILED ***", "Traceback (most",    "[err]: "};
 
-static bool add_rows(struct said *w, enum grammar_state state, const struct grammar_row *table)
+static void add_rows(struct said *w, enum grammar_state state, const struct grammar_row *table)
 {
     for (; table->pattern; table++) {
         if (table->in != state)
             continue;
-        if (w->rows == ROWS_MOST)
-            return false;
+        if (w->rows == ROWS_MOST) /* The tables are constant, so every test would show this. */
+            abort();
         struct row *r = &w->row[w->rows++];
         r->grammar = table;
         match_literal_of(table->pattern, &r->literal);
     }
-    return true;
 }
 
 static void take_text(void *context, const char *data, size_t length, uint64_t event, uint64_t time);
@@ -47,41 +47,33 @@ static void take_case(void *context, const struct report_case *c, uint64_t event
 
 struct said *said_create(void)
 {
-    struct said *w = calloc(1, sizeof *w);
-    bool good = w && (w->found = malloc(FOUND_MOST * sizeof *w->found));
-    if (good)
-        w->voice[w->voices++].owners = &w->owners;
-    for (int state = 0; good && state < GRAMMAR_STATES; state++) {
-        good = add_rows(w, state, grammar_tests) && add_rows(w, state, grammar_programs);
+    struct said *w = xcalloc(1, sizeof *w);
+    w->found = xmalloc(FOUND_MOST * sizeof *w->found);
+    w->voice[w->voices++].owners = &w->owners;
+    for (int state = 0; state < GRAMMAR_STATES; state++) {
+        add_rows(w, state, grammar_tests);
+        add_rows(w, state, grammar_programs);
         w->begin[state + 1] = w->rows;
     }
-    for (size_t i = 0; good && i < MARKS; i++) {
+    for (size_t i = 0; i < MARKS; i++) {
         match_literal_of(marks[i], &w->mark[i]);
         w->mark[i].begins = false;
     }
-    for (int output = 1; good && output <= 2; output++) {
+    for (int output = 1; output <= 2; output++)
         w->report[output] = report_create();
-        good = w->report[output] != NULL;
-    }
-    if (good) {
-        w->sink = (struct report_sink){take_text, take_case, w};
-        return w;
-    }
-    said_destroy(w);
-    return NULL;
+    w->sink = (struct report_sink){take_text, take_case, w};
+    return w;
 }
 
 void said_destroy(struct said *w)
 {
-    for (int output = 1; w && output <= 2; output++)
+    for (int output = 1; output <= 2; output++)
         report_destroy(w->report[output]);
-    if (w) {
-        free(w->found);
-        free(w->go.further);
-        free(w->race);
-        free(w->leak);
-        free(w->thread);
-    }
+    free(w->found);
+    free(w->go.further);
+    free(w->race);
+    free(w->leak);
+    free(w->thread);
     free(w);
 }
 

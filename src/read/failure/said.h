@@ -54,7 +54,7 @@ struct said_source {
     struct said_writer writer;
 };
 
-struct said *said_create(void); /* NULL: out of memory */
+struct said *said_create(void);
 void said_destroy(struct said *w);
 
 /* The next bytes that a process wrote. Of one process after the other: said_end() closes the lines of the last. */

@@ -274,13 +274,11 @@ static bool runs_test(const struct stop_search *s, const struct failure *f, cons
             return true;
     }
 
-    static const char *const scripts[] = {".sh", ".py", ".rb", ".js", ".exs", "pytest", "unittest", "JUnitCore"};
+    static const char *const scripts[] = {".sh", ".py", ".rb", ".js", ".exs", "pytest", "unittest", "JUnitCore", NULL};
     char *words = xstrdup(command), *rest = NULL;
     bool is_test = false;
-    for (const char *word = strtok_r(words, " ", &rest); word; word = strtok_r(NULL, " ", &rest)) {
-        for (size_t i = 0; i < sizeof scripts / sizeof *scripts; i++)
-            is_test |= text_ends(word, scripts[i]) && is_test_name(word);
-    }
+    for (const char *word = strtok_r(words, " ", &rest); word; word = strtok_r(NULL, " ", &rest))
+        is_test |= text_ends_any(word, scripts) && is_test_name(word);
     free(words);
     return is_test;
 }

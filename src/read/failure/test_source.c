@@ -10,6 +10,7 @@
 #include "syntax/scan.h"
 #include "util/alloc.h"
 #include "util/consulted.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "util/textfile.h"
 
@@ -283,11 +284,6 @@ struct candidates candidates_begin(struct site *site)
     return (struct candidates){.site = site, .best = -1, .own = -1};
 }
 
-static unsigned distance(unsigned a, unsigned b)
-{
-    return a > b ? a - b : b - a;
-}
-
 void candidates_add(struct candidates *c, unsigned line, int score)
 {
     struct site *site = c->site;
@@ -297,7 +293,7 @@ void candidates_add(struct candidates *c, unsigned line, int score)
         return;
 
     c->count = score > c->best ? 1 : c->count + 1;
-    if (c->count == 1 || distance(line, site->line) < distance(site->now, site->line))
+    if (c->count == 1 || number_distance(line, site->line) < number_distance(site->now, site->line))
         site->now = line;
     c->best = score;
     c->last = line;

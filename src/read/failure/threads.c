@@ -8,6 +8,7 @@
 #include "trace/calls.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "util/units.h"
 
@@ -136,7 +137,7 @@ static int by_time(const void *one, const void *other)
     const struct failure_thread *b = other;
     if (a->time != b->time)
         return a->time > b->time ? 1 : -1;
-    return (a->item.event > b->item.event) - (a->item.event < b->item.event);
+    return NUMBER_ORDER(a->item.event, b->item.event);
 }
 
 void failure_threads_find(struct failure *f, struct store *s, const struct store_process *process, size_t count)

@@ -85,7 +85,7 @@ static bool has_words(const char *text)
 {
     char line[LINES_LONGEST + 1];
     while (next_line(&text, line)) {
-        if (!says_nothing(line + strspn(line, " \t")))
+        if (!says_nothing(text_unindented(line)))
             return true;
     }
     return false;
@@ -103,7 +103,7 @@ static void quote(struct said *w, struct voice *v, const struct report_case *c)
         bool is_place = false;
         for (size_t i = 0; !is_place && i < sizeof places / sizeof *places; i++)
             is_place = match_line(places[i], line, &m);
-        const char *words = line + strspn(line, " \t");
+        const char *words = text_unindented(line);
         if (is_place)
             found_add(v, &m, true);
         else if (!says_nothing(words))

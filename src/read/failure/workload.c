@@ -11,6 +11,7 @@
 #include "store/workload_index.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/units.h"
 
 #define TIME_SLACK (20 * MILLISECOND) /* The time of an event may be this much too early. */
@@ -106,7 +107,7 @@ static int event_compare(const void *one, const void *other)
         return a->time < b->time ? -1 : 1;
     if (a->process != b->process)
         return a->process < b->process ? -1 : 1;
-    return (a->sequence > b->sequence) - (a->sequence < b->sequence);
+    return NUMBER_ORDER(a->sequence, b->sequence);
 }
 
 /* One write may hold several lines, whose order must stay. The events are almost sorted. */

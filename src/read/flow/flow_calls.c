@@ -189,9 +189,8 @@ static void on_flock(struct call *c)
 /* The path of a file that has no name yet: of its directory, and of no other file. */
 static char *nameless_path(const struct call *c, char *directory)
 {
-    char *name = NULL;
-    if (directory && asprintf(&name, "%s/#%u.%llu", directory, c->at.process, (unsigned long long)c->at.sequence) < 0)
-        name = NULL;
+    char *name =
+        directory ? xasprintf("%s/#%u.%llu", directory, c->at.process, (unsigned long long)c->at.sequence) : NULL;
     free(directory);
     return name;
 }
@@ -268,7 +267,7 @@ static void on_linkat(struct call *c)
 {
     struct flow_file *file = c->result == 0 ? linked_file(c) : NULL;
     char *to = file && file->nameless ? flow_path(c->process, (int32_t)c->argument[2], c->input[3]) : NULL;
-    char *from = to ? strdup(file->path) : NULL;
+    char *from = to ? xstrdup(file->path) : NULL;
     if (from) {
         file->nameless = false;
         flow_file_rename(c->flow, from, to);

@@ -42,7 +42,7 @@ static void put(struct printer *p, const char *text)
 static bool is_word(const char *text, size_t length)
 {
     size_t at = 0;
-    while (at < length && (isalnum((unsigned char)text[at]) || text[at] == '_'))
+    while (at < length && text_is_in_word(text[at]))
         at++;
     return length && at == length;
 }

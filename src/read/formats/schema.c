@@ -12,6 +12,7 @@
 #include "formats/protobuf.h"
 #include "util/alloc.h"
 #include "util/json_read.h"
+#include "util/text.h"
 #include "util/textfile.h"
 
 #define NAME_SIZE 256
@@ -74,7 +75,7 @@ static void statement_read(const char **text, struct statement *s)
     s->words = 0;
     for (int brackets = 0; *p && (brackets > 0 || !strchr(";{}", *p));) {
         int length = 0;
-        while (isalnum((unsigned char)p[length]) || p[length] == '_' || p[length] == '.')
+        while (text_is_in_word(p[length]) || p[length] == '.')
             length++;
         const bool is_stream = s->words && text_is(s->word[0], "rpc") && length == 6 && text_starts(p, "stream");
         if (length && !brackets && !is_stream && s->words < STATEMENT_WORDS)

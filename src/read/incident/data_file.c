@@ -35,7 +35,7 @@ bool data_file_has_content(const struct flow_read *r, bool is_written_by_server)
     static const char elf[] = "\177ELF";
     if (is_written_by_server || !r->read_only)
         return true;
-    if (!r->offset && r->length >= strlen(elf) && !memcmp(r->data, elf, strlen(elf)))
+    if (!r->offset && text_bytes_start(r->data, r->length, elf))
         return false;
     if (!r->offset && r->length >= 2 && !memcmp(r->data, "#!", 2))
         return false;

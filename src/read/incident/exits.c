@@ -12,6 +12,7 @@
 #include "incident/collector.h"
 #include "results/lines.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define REASONS_KEPT 8
@@ -332,7 +333,7 @@ static int by_end(const void *left, const void *right)
     const struct store_process *b = ((const struct node_exit *)right)->process;
     if (a->end != b->end)
         return a->end < b->end ? -1 : 1;
-    return (a > b) - (a < b);
+    return NUMBER_ORDER(a, b);
 }
 
 void exits_finish(struct collector *c, struct incidents *all)

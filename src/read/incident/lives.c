@@ -1,6 +1,5 @@
 /* Starts and ends of servers, and the signals that caused them. */
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -114,8 +113,7 @@ static uint64_t pid_key(const struct store_process *p, int64_t pid)
 static void add_word(void *context, const char *word)
 {
     char *line = context;
-    const size_t used = strlen(line);
-    snprintf(line + used, INCIDENT_TEXT - used, "%s%s", used ? " " : "", used ? word : text_base_name(word));
+    text_appendf(line, INCIDENT_TEXT, "%s%s", *line ? " " : "", *line ? word : text_base_name(word));
 }
 
 static void see_program(struct collector *c, const struct store_process *p, const struct trace_event *event)

@@ -5,6 +5,7 @@
 #include "incident/collector.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define SHAPE_WORDS 8
 #define SILENCE MILLISECONDS(5000) /* after this long, a repeat begins a new record */
@@ -114,21 +115,16 @@ struct incident *records_at(const struct collector *c, enum incident_kind kind, 
     return position < ring->added ? &ring->record[position % INCIDENTS_KEPT]->incident : NULL;
 }
 
-static int compare_numbers(uint64_t a, uint64_t b)
-{
-    return (a > b) - (a < b);
-}
-
 static int by_time(const void *left, const void *right)
 {
     const struct incident *a = left, *b = right;
     if (a->at.time != b->at.time)
-        return compare_numbers(a->at.time, b->at.time);
+        return NUMBER_ORDER(a->at.time, b->at.time);
     if (a->at.process != b->at.process)
-        return compare_numbers(a->at.process, b->at.process);
+        return NUMBER_ORDER(a->at.process, b->at.process);
     if (a->at.sequence != b->at.sequence)
-        return compare_numbers(a->at.sequence, b->at.sequence);
-    return compare_numbers(a->kind, b->kind);
+        return NUMBER_ORDER(a->at.sequence, b->at.sequence);
+    return NUMBER_ORDER(a->kind, b->kind);
 }
 
 static void keep(const struct collector *c, struct record *r, struct incidents *all)

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/units.h"
 
 #define COMPLAINTS_MOST 16384
@@ -69,13 +70,6 @@ static void complaint_fini(struct complaints *all, struct complaint *c)
     series_forget(all, c);
 }
 
-static int by_number(const void *left, const void *right)
-{
-    const uint64_t *a = left;
-    const uint64_t *b = right;
-    return (*a > *b) - (*a < *b);
-}
-
 /* Harmless templates go before all others. */
 static uint64_t keep_rank(const struct complaint *c)
 {
@@ -89,7 +83,7 @@ static void templates_evict(struct complaints *all)
     uint64_t *rank = xcalloc(all->count, sizeof *rank);
     for (size_t i = quarter; i < all->count; i++)
         rank[i - quarter] = keep_rank(&all->item[i]);
-    qsort(rank, all->count - quarter, sizeof *rank, by_number);
+    qsort(rank, all->count - quarter, sizeof *rank, number_order);
 
     size_t kept = 0;
     map_fini(&all->index);

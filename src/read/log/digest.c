@@ -6,6 +6,7 @@
 
 #include "log/phases.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 /* A short report has about one screen of log lines. */
 #define WARNINGS_SHOWN 18
@@ -179,7 +180,7 @@ static int by_time(const void *left, const void *right)
     const struct log_row *b = right;
     if (a->line->at.time != b->line->at.time)
         return a->line->at.time > b->line->at.time ? 1 : -1;
-    return (a->complaint > b->complaint) - (a->complaint < b->complaint);
+    return NUMBER_ORDER(a->complaint, b->complaint);
 }
 
 static int by_rank(const void *left, const void *right)
@@ -193,18 +194,13 @@ static int by_rank(const void *left, const void *right)
     return by_time(a, b);
 }
 
-static uint64_t time_between(uint64_t a, uint64_t b)
-{
-    return MAX(a, b) - MIN(a, b);
-}
-
 static void rows_rank(struct log_digest *out, uint64_t end)
 {
     struct log_row *const last = out->row + out->count;
     for (struct log_row *row = out->row; row < last; row++) {
-        row->distance = time_between(row->line->at.time, end);
+        row->distance = number_distance(row->line->at.time, end);
         for (const struct log_row *other = out->row; other < last && other->kind == LOG_ROW_LASTING; other++)
-            row->distance = MIN(row->distance, time_between(row->line->at.time, other->line->at.time));
+            row->distance = MIN(row->distance, number_distance(row->line->at.time, other->line->at.time));
     }
     qsort(out->row, out->count, sizeof *out->row, by_rank);
 

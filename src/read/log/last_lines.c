@@ -78,10 +78,10 @@ void last_lines_fini(struct last_lines *all)
 
 void last_line_quote(const struct last_line *line, char *out, size_t size)
 {
-    const char *raw = line->raw + strspn(line->raw, " \t");
+    const char *raw = text_unindented(line->raw);
     size_t used = 0;
     if (line->omitted)
-        used = (size_t)snprintf(out, size, "[%zu line%s omitted] ", line->omitted, line->omitted == 1 ? "" : "s");
+        used = (size_t)snprintf(out, size, "[%zu line%s omitted] ", line->omitted, text_plural(line->omitted));
     log_quote(raw, out + used, size - used);
     if (!out[used])
         text_copy(raw, out + used, size - used);

@@ -7,6 +7,7 @@
 
 #include "results/match.h"
 #include "results/prefix.h"
+#include "util/text.h"
 
 #define LEVEL_WITHIN 120 /* bytes of a line in which its level stands */
 
@@ -101,9 +102,8 @@ static bool read_fields(const char *line, struct log_line *out)
     if (has_error && *why == '{') /* an object: its message */
         has_error = value_of(strstr(line, why), "message", json, why, sizeof why);
     has_error = has_error && !strstr(out->message, why);
-    size_t used = strlen(out->message);
     if (has_error)
-        snprintf(out->message + used, sizeof out->message - used, "%s%s", used ? ": " : "", why);
+        text_appendf(out->message, sizeof out->message, "%s%s", *out->message ? ": " : "", why);
     if (first_value(line, caller, json, word, sizeof word))
         read_caller(word, out);
     return true;
@@ -113,7 +113,7 @@ static bool read_fields(const char *line, struct log_line *out)
 
 static bool is_edge(char c)
 {
-    return !isalnum((unsigned char)c) && c != '_' && c != '/' && c != '-';
+    return !text_is_in_word(c) && c != '/' && c != '-';
 }
 
 /* A level as a word of its own: upper case, in brackets, or with ':' or '=' behind it. Returns what follows it. */

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/units.h"
 
 #define START_UP_GAP SECOND
@@ -21,7 +22,7 @@ static int by_life_and_time(const void *left, const void *right)
         return a->life > b->life ? 1 : -1;
     if (a->complaint->first.time != b->complaint->first.time)
         return a->complaint->first.time > b->complaint->first.time ? 1 : -1;
-    return (a->complaint > b->complaint) - (a->complaint < b->complaint);
+    return NUMBER_ORDER(a->complaint, b->complaint);
 }
 
 /* A server that starts logs one new template after another. It pauses for the first election, and then announces that

@@ -5,6 +5,7 @@
 
 #include "meaning/samples.h"
 #include "meaning/vote_trial.h"
+#include "util/search.h"
 
 #define BEHAVIOUR_COST 20
 #define EVIDENCE_LEAST 2 /* elections or commits */
@@ -103,7 +104,7 @@ static const struct layout_field *commit_find(const struct samples *s)
             continue;
         long lead = 0;
         EACH_SAMPLE (s, x)
-            lead += (of(s, x, f) > of(s, x, best)) - (of(s, x, f) < of(s, x, best));
+            lead += NUMBER_ORDER(of(s, x, f), of(s, x, best));
         best = lead > 0 ? f : best;
     }
     return best;

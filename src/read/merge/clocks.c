@@ -2,6 +2,7 @@
  * answer limits it from the other. Recordings are placed one by one, the one with the narrowest limits first. */
 #include <math.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "merge/state.h"
 #include "util/alloc.h"
@@ -34,16 +35,6 @@ double clocks_time(const struct recording *r, uint64_t local)
     return r->placement.start + since_start(r, local) * (1 + r->placement.rate);
 }
 
-static double lesser(double a, double b)
-{
-    return a < b ? a : b;
-}
-
-static double greater(double a, double b)
-{
-    return a > b ? a : b;
-}
-
 /* The greatest time from the start of the receiver's recording to that of the sender's. */
 static double lead_most(const struct merge_end *sender, const struct merge_end *receiver)
 {
@@ -51,8 +42,8 @@ static double lead_most(const struct merge_end *sender, const struct merge_end *
     const size_t count = traffic_deliveries(&sender->traffic[FLOW_SENT], &receiver->traffic[FLOW_RECEIVED], delivery);
     double most = INFINITY;
     for (size_t i = 0; i < count; i++)
-        most = lesser(most, since_start(receiver->recording, delivery[i].received) -
-                                since_start(sender->recording, delivery[i].sent));
+        most = MIN(most, since_start(receiver->recording, delivery[i].received) -
+                             since_start(sender->recording, delivery[i].sent));
     return most;
 }
 
@@ -79,9 +70,9 @@ static void limits_add(struct candidate *c, const struct merge_end *end, enum fl
         const double value = clocks_time(placed, sends ? delivery[i].received : delivery[i].sent) - at;
         *ARRAY_ADD(c->limit, c->limits) = (struct limit){at, value, placed->placement.error, sends};
         if (sends)
-            c->high = lesser(c->high, value + placed->placement.error);
+            c->high = MIN(c->high, value + placed->placement.error);
         else
-            c->low = greater(c->low, value - placed->placement.error);
+            c->low = MAX(c->low, value - placed->placement.error);
     }
 }
 
@@ -96,9 +87,9 @@ static struct range range_at(const struct candidate *c, double rate, bool with_e
         const double start = l->value - rate * l->at;
         const double error = with_errors ? l->error : 0;
         if (l->is_upper)
-            range.high = lesser(range.high, start + error);
+            range.high = MIN(range.high, start + error);
         else
-            range.low = greater(range.low, start - error);
+            range.low = MAX(range.low, start - error);
     }
     return range;
 }
@@ -137,7 +128,7 @@ static struct placement placement_fit(const struct candidate *c, const struct re
         p.start = (range.low + range.high) / 2;
 
     const struct range wide = range_at(c, p.rate, true);
-    p.error = greater(fabs(wide.high - p.start), fabs(p.start - wide.low));
+    p.error = MAX(fabs(wide.high - p.start), fabs(p.start - wide.low));
     return p;
 }
 
@@ -211,7 +202,7 @@ void clocks_place(struct merge *m)
 
 static int64_t whole(double ns)
 {
-    return (int64_t)greater(-0x1p61, lesser(0x1p61, ns));
+    return (int64_t)MAX(-0x1p61, MIN(0x1p61, ns));
 }
 
 void clocks_finish(struct merge *m)
@@ -219,7 +210,7 @@ void clocks_finish(struct merge *m)
     const struct recording *first = m->ordered[0];
     double earliest = INFINITY;
     for (size_t i = 0; i < m->count; i++)
-        earliest = lesser(earliest, m->recording[i].placement.start);
+        earliest = MIN(earliest, m->recording[i].placement.start);
 
     for (struct recording *r = m->recording; r < m->recording + m->count; r++) {
         const struct placement *p = &r->placement;

@@ -6,6 +6,7 @@
 #include "merge/state.h"
 #include "store/fault.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 struct merged_fault {
     uint64_t time;
@@ -55,7 +56,7 @@ static int by_time(const void *left, const void *right)
     const struct merged_fault *a = left, *b = right;
     if (a->time != b->time)
         return a->time < b->time ? -1 : 1;
-    return (a->order > b->order) - (a->order < b->order);
+    return NUMBER_ORDER(a->order, b->order);
 }
 
 static void put_start(struct buffer *stream, uint64_t time)

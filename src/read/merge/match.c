@@ -11,6 +11,7 @@
 #include "merge/state.h"
 #include "util/map.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define IP 16           /* bytes of an address without its port */
 #define WINDOW 64       /* an end is compared with this many ends before it in time, and as many after it */
@@ -265,7 +266,7 @@ static int by_key_and_time(const void *left, const void *right)
     const struct entry *a = left, *b = right;
     if (a->key != b->key)
         return a->key < b->key ? -1 : 1;
-    return (a->opened > b->opened) - (a->opened < b->opened);
+    return NUMBER_ORDER(a->opened, b->opened);
 }
 
 static int most_bytes_first(const void *left, const void *right)
@@ -274,7 +275,7 @@ static int most_bytes_first(const void *left, const void *right)
     const struct entry *b = *(struct entry *const *)right;
     if (a->best.equal_bytes != b->best.equal_bytes)
         return a->best.equal_bytes > b->best.equal_bytes ? -1 : 1;
-    return (a > b) - (a < b);
+    return NUMBER_ORDER(a, b);
 }
 
 static size_t entries_collect(const struct merge *m, enum round round, struct entry **out)

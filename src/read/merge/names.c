@@ -1,5 +1,4 @@
 /* Which recordings are of one host, and what hosts, nodes and processes are called in the merged run. */
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +6,7 @@
 #include "merge/state.h"
 #include "util/map.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 #define NAME_LONGEST 40         /* leaves room for the name of a node in front of it */
@@ -15,7 +15,7 @@
 
 static bool is_name_character(char c)
 {
-    return isalnum((unsigned char)c) || c == '.' || c == '_' || c == '-';
+    return text_is_in_word(c) || c == '.' || c == '-';
 }
 
 bool merge_is_host_name(const char *text, size_t length)
@@ -35,7 +35,7 @@ static bool is_node(const struct store_process *p)
 static const struct store_process *process_named(const struct recording *r, const char *name, size_t length)
 {
     for (const struct store_process *p = r->process; p < r->process + r->processes; p++) {
-        if (p->number && strlen(p->node) == length && !memcmp(p->node, name, length))
+        if (p->number && text_bytes_are(name, length, p->node))
             return p;
     }
     return NULL;
@@ -79,7 +79,7 @@ static int by_start(const void *left, const void *right)
     const struct recording *b = *(struct recording *const *)right;
     if (a->placement.start != b->placement.start)
         return a->placement.start < b->placement.start ? -1 : 1;
-    return (a > b) - (a < b);
+    return NUMBER_ORDER(a, b);
 }
 
 /* m->ordered is in order of time. */

@@ -1,12 +1,15 @@
 /* One pass over a recording, for the ends of its connections to other hosts. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "merge/state.h"
 #include "util/alloc.h"
+#include "util/digits.h"
+#include "util/search.h"
 #include "util/secret.h"
+#include "util/text.h"
 
 /* The times of events are those of the latest reading of the clock. So a send happened after the reading before it, and
  * a receive before the reading after it. The timeline's own times would not do: it delays events that it holds back. */
@@ -182,7 +185,6 @@ static void on_freed(void *context, struct flow_connection *c)
 /* "objects" is an array of [path, base, build-id]. */
 static void loader_note(struct recording *r, const struct trace_event *start)
 {
-    static const char name[] = "/drd_loader";
     struct unpack all, one, path, id;
     if (!trace_map_find(start->field_bytes[0], "objects", &all) || all.type != UNPACK_ARRAY)
         return;
@@ -194,12 +196,10 @@ static void loader_note(struct recording *r, const struct trace_event *start)
         p = p ? unpack_next(p, end, &path) : NULL;
         p = p ? unpack_skip(p, end) : NULL;
         p = p ? unpack_next(p, end, &id) : NULL;
-        if (!p || path.type != UNPACK_STR || id.type != UNPACK_BIN || path.length < strlen(name))
+        if (!p || path.type != UNPACK_STR || id.type != UNPACK_BIN)
             continue;
-        if (memcmp(path.data + path.length - strlen(name), name, strlen(name)) != 0)
-            continue;
-        for (size_t k = 0; k < id.length && 2 * k + 2 < sizeof r->loader; k++)
-            snprintf(r->loader + 2 * k, 3, "%02x", id.data[k]);
+        if (id.length && text_bytes_end(path.data, path.length, "/drd_loader"))
+            hex_write(id.data, MIN(id.length, (sizeof r->loader - 1) / 2), r->loader);
     }
 }
 
@@ -233,7 +233,7 @@ static int by_event(const void *left, const void *right)
     const struct merge_end *b = *(struct merge_end *const *)right;
     if (a->process != b->process)
         return a->process < b->process ? -1 : 1;
-    return (a->sequence > b->sequence) - (a->sequence < b->sequence);
+    return NUMBER_ORDER(a->sequence, b->sequence);
 }
 
 bool survey_read(struct merge *m, struct recording *r, struct store *store, struct drd_error *e)

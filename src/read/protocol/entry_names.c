@@ -1,8 +1,9 @@
 #include "protocol/entry_names.h"
 
-#include <ctype.h>
 #include <string.h>
 #include <sys/param.h>
+
+#include "util/text.h"
 
 #define SEARCHED_MOST 16384 /* bytes of one entry */
 
@@ -10,7 +11,7 @@ static _Thread_local struct entry_names *watched;
 
 static bool is_in_word(char c)
 {
-    return isalnum((unsigned char)c) || c == '_' || c == '-';
+    return text_is_in_word(c) || c == '-';
 }
 
 void entry_words_each(const char *bytes, size_t length, entry_word_fn each, void *context)

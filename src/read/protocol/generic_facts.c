@@ -8,6 +8,7 @@
 #include "protocol/facts.h"
 #include "protocol/generic_opaque.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 struct writer {
@@ -169,7 +170,7 @@ static int by_event(const void *one, const void *other)
     if (a->message->parcel && b->message->parcel && a->passage == &a->message->received)
         return (a->message->parcel->end > b->message->parcel->end) -
                (a->message->parcel->end < b->message->parcel->end);
-    return (a->message > b->message) - (a->message < b->message);
+    return NUMBER_ORDER(a->message, b->message);
 }
 
 struct derived_record *generic_records(struct generic *g, size_t *records)

@@ -348,7 +348,7 @@ static int by_sending(const void *one, const void *other)
         return a->end < b->end ? -1 : 1;
     if (a->received.at.process != b->received.at.process)
         return a->received.at.process < b->received.at.process ? -1 : 1;
-    return (a->received.order > b->received.order) - (a->received.order < b->received.order);
+    return NUMBER_ORDER(a->received.order, b->received.order);
 }
 
 static void messages_sort(struct generic *g)

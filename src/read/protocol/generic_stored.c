@@ -115,7 +115,7 @@ char *generic_notes(struct store *s, bool has_state)
         fprintf(out,
                 "%zu message%s about logs: unreadable, contradictory or without a request; only the checks that depend "
                 "on %s were skipped\n",
-                r.opaques, r.opaques == 1 ? "" : "s", r.opaques == 1 ? "it" : "them");
+                r.opaques, text_plural(r.opaques), r.opaques == 1 ? "it" : "them");
     if (!has_state && !(doubts & DOUBTS_OF_ALL))
         fputs("the nodes' own state: DRD read only their messages, by the field names of the Raft paper\n", out);
     fclose(out);

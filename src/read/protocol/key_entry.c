@@ -7,11 +7,12 @@
 
 #include "protocol/database.h"
 #include "util/map.h"
+#include "util/search.h"
 
 static int key_order(const struct key_entry_search *s, const uint8_t *other, size_t length)
 {
     const int order = memcmp(s->key, other, MIN(s->key_length, length));
-    return order ? order : (s->key_length > length) - (s->key_length < length);
+    return order ? order : NUMBER_ORDER(s->key_length, length);
 }
 
 static bool covers_key(const struct key_entry_search *s, const struct database_change *c)

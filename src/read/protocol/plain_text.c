@@ -235,7 +235,7 @@ static int by_event(const void *left, const void *right)
         return a->process < b->process ? -1 : 1;
     if (a->sequence != b->sequence)
         return a->sequence < b->sequence ? -1 : 1;
-    return (a->position > b->position) - (a->position < b->position);
+    return NUMBER_ORDER(a->position, b->position);
 }
 
 bool plain_text_make(struct plain_text *out, struct store *s, const struct store_process *process, size_t processes,

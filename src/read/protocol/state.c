@@ -14,6 +14,8 @@
 #include "store/watch_setting.h"
 #include "suite/suite.h"
 #include "util/alloc.h"
+#include "util/search.h"
+#include "util/text.h"
 
 #define VERSION "4." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
 #define WARNINGS_FACT "state_warnings"
@@ -118,8 +120,8 @@ static char *warnings_text(const struct pass *p, struct store *s)
     for (size_t i = 0; i < p->warnings; i++) {
         const struct warning *w = &p->warning[i];
         fprintf(out, "DRD skipped %s%" PRIu64 " state line%s of %s, first at %s@%" PRIu64 ": %s\n",
-                w->is_skipped ? "" : "a part of ", w->count, w->count == 1 ? "" : "s", w->process->node,
-                w->process->node, w->process->event_base + w->sequence, w->problem);
+                w->is_skipped ? "" : "a part of ", w->count, text_plural(w->count), w->process->node, w->process->node,
+                w->process->event_base + w->sequence, w->problem);
     }
     fclose(out);
     return text;
@@ -341,7 +343,7 @@ static int by_process(const void *one, const void *other)
         return a->process < b->process ? -1 : 1;
     if (a->sequence != b->sequence) /* The steps of two watched nodes may end in another order than their writes. */
         return a->sequence < b->sequence ? -1 : 1;
-    return (a->position > b->position) - (a->position < b->position);
+    return NUMBER_ORDER(a->position, b->position);
 }
 
 /* Returns the records that are not withdrawn, in the order of the store; to be freed. */

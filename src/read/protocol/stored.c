@@ -6,6 +6,7 @@
 #include "util/text.h"
 
 #define ID_FILE_MAX 4096
+#define SECTOR 512 /* A power failure may keep the size of a file, and lose its last sectors. */
 #define SHORTEST_HEADER 16
 #define SEARCH_FACTOR 8 /* Checking false candidates may cost this many readings of the file. */
 
@@ -109,4 +110,14 @@ bool stored_tail_is_torn(struct stored_file *f, const struct stored_tail *tail, 
 
     size_t written = tail->length > unwritten ? tail->length - unwritten : SHORTEST_HEADER;
     return stored_skip_zeros(f, tail->offset + written) == f->size;
+}
+
+void stored_appended_read(struct stored_file *f, const struct stored_records *r)
+{
+    struct stored_tail tail = stored_records_read(f, 0, f->size, r);
+    if (f->is_last && tail.damage == STORED_CUT)
+        tail.damage = STORED_TAIL_CUT;
+    else if (f->is_last && stored_tail_is_torn(f, &tail, SECTOR))
+        tail.damage = STORED_TORN;
+    stored_report(f, tail.offset, tail.damage);
 }

@@ -139,5 +139,7 @@ struct stored_tail stored_records_read(struct stored_file *f, size_t offset, siz
 /* Whether the tail is an incomplete write into preallocated zeros: its last `unwritten` bytes and all that follows are
  * zero. */
 bool stored_tail_is_torn(struct stored_file *f, const struct stored_tail *tail, size_t unwritten);
+/* Takes all sound records of a file that grows at its end, and reports all damage, that of its tail too. */
+void stored_appended_read(struct stored_file *f, const struct stored_records *r);
 
 #endif

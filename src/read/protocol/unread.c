@@ -19,12 +19,6 @@
 
 /* --- what bytes look like --- */
 
-static bool begins(const uint8_t *bytes, size_t length, const char *with)
-{
-    size_t n = strlen(with);
-    return length >= n && memcmp(bytes, with, n) == 0;
-}
-
 /* A record of a handshake, an alert or data, of SSL 3 to TLS 1.3 (RFC 8446, 5.1). */
 static bool looks_tls(const uint8_t *bytes, size_t length)
 {
@@ -34,7 +28,8 @@ static bool looks_tls(const uint8_t *bytes, size_t length)
 /* Version 0x80 and a time of 64 bits, in base64 (github.com/fernet/spec). PySyncObj puts the length before it. */
 static bool looks_fernet(const uint8_t *bytes, size_t length)
 {
-    return begins(bytes, length, "gAAAAA") || (length > 4 && begins(bytes + 4, length - 4, "gAAAAA"));
+    return text_bytes_start(bytes, length, "gAAAAA") ||
+           (length > 4 && text_bytes_start(bytes + 4, length - 4, "gAAAAA"));
 }
 
 static bool looks_http(const uint8_t *bytes, size_t length)
@@ -42,7 +37,7 @@ static bool looks_http(const uint8_t *bytes, size_t length)
     static const char *const begin[] = {"GET /",    "POST /",   "PUT /",   "HEAD /",
                                         "DELETE /", "OPTIONS ", "PATCH /", "HTTP/1."};
     for (size_t i = 0; i < sizeof begin / sizeof *begin; i++) {
-        if (begins(bytes, length, begin[i]))
+        if (text_bytes_start(bytes, length, begin[i]))
             return true;
     }
     return false;
@@ -93,7 +88,7 @@ enum unread_look unread_look(const uint8_t *bytes, size_t length)
         return UNREAD_LOOKS_TLS;
     if (looks_fernet(bytes, length))
         return UNREAD_LOOKS_FERNET;
-    if (begins(bytes, length, "PRI * HTTP/2"))
+    if (text_bytes_start(bytes, length, "PRI * HTTP/2"))
         return UNREAD_LOOKS_HTTP2;
     if (looks_http(bytes, length))
         return hints_at_raft(bytes, length) ? UNREAD_LOOKS_HTTP : UNREAD_LOOKS_WEB;

@@ -96,7 +96,7 @@ static json_t *line_load(struct watch *w, const char *text, size_t length)
 
 bool watch_see(struct watch *w, const struct output_line *out)
 {
-    if (out->length < strlen(LINE_START) || memcmp(out->text, LINE_START, strlen(LINE_START)) != 0)
+    if (!text_bytes_start(out->text, out->length, LINE_START))
         return false;
     if (out->is_read || (w->has_chosen && !w->has_nodes))
         return true;

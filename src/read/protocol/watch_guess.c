@@ -7,6 +7,7 @@
 #include "protocol/watch_samples.h"
 #include "store/own_probes.h"
 #include "util/alloc.h"
+#include "util/json_read.h"
 #include "util/text.h"
 
 struct watch_guess {
@@ -49,7 +50,7 @@ void watch_guess_destroy(struct watch_guess *g)
 
 uint64_t watch_object_key(uint32_t process, const json_t *line)
 {
-    return map_pair_key(process, (uint64_t)json_integer_value(json_object_get(line, "node")));
+    return map_pair_key(process, jr_uint(line, "node"));
 }
 
 void watch_guess_see(struct watch_guess *g, uint32_t process, json_t *line)
@@ -65,7 +66,7 @@ void watch_guess_see(struct watch_guess *g, uint32_t process, json_t *line)
 
     const json_t *log = json_object_get(line, "log");
     g->has_lost_log |= !log && json_object_get(o->latest, "log");
-    const uint64_t first = (uint64_t)json_integer_value(json_object_get(line, "first"));
+    const uint64_t first = jr_uint(line, "first");
     for (size_t i = 0; i < json_array_size(log); i++)
         watch_commands_see(&g->commands, watch_object_key(process, line), first + i, json_array_get(log, i));
 

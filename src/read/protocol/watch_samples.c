@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "util/alloc.h"
+#include "util/json_read.h"
 #include "util/text.h"
 
 const char *const watch_keys[WATCH_KEYS] = {"id", "term", "vote", "role", "commit", "members"};
@@ -116,7 +117,7 @@ static void candidates_read(struct watch_samples *all, struct watch_object *o, e
 static void log_read(const json_t *line, int64_t now[])
 {
     const json_t *log = json_object_get(line, "log"), *last = json_array_get(log, json_array_size(log) - 1);
-    const uint64_t first = (uint64_t)json_integer_value(json_object_get(line, "first"));
+    const uint64_t first = jr_uint(line, "first");
     now[WATCH_LAST_INDEX] = log ? (int64_t)(first + json_array_size(log) - 1) : MISSING;
     now[WATCH_LAST_TERM] = last ? json_integer_value(json_array_get(last, 0)) : MISSING;
 }

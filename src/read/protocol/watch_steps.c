@@ -5,6 +5,7 @@
 
 #include "protocol/watch_guess.h"
 #include "util/alloc.h"
+#include "util/json_read.h"
 #include "util/text.h"
 
 struct watched_node {
@@ -143,7 +144,7 @@ static bool is_changed(const struct watched_node *n, const json_t *state, enum s
 
 static bool has_role(const json_t *state, const char *role)
 {
-    return text_is(json_string_value(json_object_get(state, "role")) ?: "", role);
+    return text_is(jr_text(state, "role"), role);
 }
 
 /* A node may vote for itself before it resets the vote for its next term. Nobody can have counted on that vote yet. */

@@ -29,7 +29,7 @@ enum syntax_language syntax_language_of(const char *path)
 
 static bool is_in_word(char c)
 {
-    return isalnum((unsigned char)c) || c == '_' || c & 0x80;
+    return text_is_in_word(c) || c & 0x80;
 }
 
 size_t syntax_word_length(const char *code)

@@ -44,11 +44,7 @@ static struct bytes string_field(struct bytes message, uint32_t field)
 
 static uint64_t number_field(struct bytes message, uint32_t field)
 {
-    for (struct pb b = pb_of(message.data, message.length); pb_next(&b);) {
-        if (b.field == field && !b.text)
-            return b.value;
-    }
-    return 0;
+    return pb_number(message.data, message.length, field);
 }
 
 /* --- range deletes --- */

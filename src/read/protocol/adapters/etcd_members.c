@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 #include "protocol/adapters/etcd.h"
+#include "util/json_read.h"
 #include "util/map.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -122,12 +123,11 @@ static struct request request_parse(const void *json, size_t size)
     /* Member ids do not fit in a json_int_t. */
     json_t *member = json ? json_loadb(json, size, JSON_DECODE_INT_AS_REAL, NULL) : NULL;
     const json_t *urls = json_object_get(member, "peerURLs");
-    struct request r = {.promotes = json_is_true(json_object_get(member, "isPromote"))};
+    struct request r = {.promotes = jr_bool(member, "isPromote")};
     r.is_from_server = json_object_get(member, "id") && json_object_get(member, "peerURLs");
-    r.member.status = json_is_true(json_object_get(member, "isLearner")) ? STORED_LEARNER : STORED_VOTER;
+    r.member.status = jr_bool(member, "isLearner") ? STORED_LEARNER : STORED_VOTER;
     for (const char *url; (url = json_string_value(json_array_get(urls, r.url_count))); r.url_count++) {
-        const size_t used = strlen(r.member.urls);
-        snprintf(r.member.urls + used, sizeof r.member.urls - used, "%s%s", used ? "," : "", url);
+        text_appendf(r.member.urls, sizeof r.member.urls, "%s%s", *r.member.urls ? "," : "", url);
         r.url = r.url ? r.url : map_text_key(url);
     }
     json_decref(member);

@@ -6,6 +6,7 @@
 
 #include "protocol/adapters/etcd.h"
 #include "protocol/database.h"
+#include "util/text.h"
 
 #define PART_SHOWN 100
 #define TXN_DEPTH 8
@@ -147,9 +148,8 @@ struct line {
 
 static void part_add(struct line *line, const char *words, const uint8_t *bytes, size_t length)
 {
-    const size_t used = strlen(line->text);
-    snprintf(line->text + used, sizeof line->text - used, "%s%.*s", words, bytes ? (int)MIN(length, PART_SHOWN) : 0,
-             bytes ? (const char *)bytes : "");
+    text_appendf(line->text, sizeof line->text, "%s%.*s", words, bytes ? (int)MIN(length, PART_SHOWN) : 0,
+                 bytes ? (const char *)bytes : "");
 }
 
 static void field_add(struct line *line, const char *words, const uint8_t *data, size_t size, uint32_t field)

@@ -159,8 +159,7 @@ void hashicorp_entry_told(struct walk *w, const struct raft_entry *entry);
 /* --- hashicorp_store.c --- */
 struct hashicorp_store;
 bool hashicorp_store_mine(const struct flow_write *content);
-struct hashicorp_store *hashicorp_store_open(struct hashicorp *state,
-                                             const char *path); /* NULL: out of memory, or too many */
+struct hashicorp_store *hashicorp_store_open(struct hashicorp *state, const char *path); /* NULL: too many */
 /* The process sends what only follows a vote in `term`: that is on its disk, whether the file shows a change or not. */
 void hashicorp_vote_settle(struct hashicorp *state, struct walk *w, const struct flow_at *at, uint64_t term);
 /* raft-wal's list of segments in the open store whose path has this key; NULL: it is not known. */
@@ -175,7 +174,7 @@ void hashicorp_store_read(struct hashicorp *state, struct walk *w, struct hashic
 struct hashicorp_vault;
 bool hashicorp_vault_path(const char *path);
 bool hashicorp_vault_mine(const struct flow_write *content);
-struct hashicorp_vault *hashicorp_vault_open(void); /* NULL: out of memory */
+struct hashicorp_vault *hashicorp_vault_open(void);
 void hashicorp_vault_close(struct hashicorp_vault *v);
 void hashicorp_vault_write(struct hashicorp *state, struct walk *w, struct hashicorp_vault *v,
                            const struct flow_write *write);

@@ -9,6 +9,7 @@
 
 #include "protocol/adapters/hashicorp.h"
 #include "util/alloc.h"
+#include "util/buffer.h"
 #include "util/json_read.h"
 
 #define META_JSON_MAX (1u << 20)
@@ -20,8 +21,7 @@ struct log_file {
     struct hashicorp_segment *segment;
     struct hashicorp_vault *vault;
     bool meta; /* a snapshot's meta.json */
-    char *json;
-    size_t length;
+    struct buffer json;
     bool told;
 };
 
@@ -107,7 +107,7 @@ void hashicorp_file_destroy(void *file)
     hashicorp_store_close(f->state, f->store);
     hashicorp_vault_close(f->vault);
     free(f->segment);
-    free(f->json);
+    free(f->json.data);
     free(f);
 }
 
@@ -163,12 +163,10 @@ void hashicorp_snapshot_found(struct hashicorp *s, struct walk *w, const json_t 
 
 static void meta_json(struct log_file *f, struct walk *w, const struct flow_write *content, bool read)
 {
-    if (f->told || content->offset != f->length || f->length + content->length > META_JSON_MAX)
+    if (f->told || content->offset != f->json.length || f->json.length + content->length > META_JSON_MAX)
         return;
-    f->json = xrealloc(f->json, f->length + content->length);
-    memcpy(f->json + f->length, content->data, content->length);
-    f->length += content->length;
-    json_t *meta = json_loadb(f->json, f->length, JSON_DISABLE_EOF_CHECK, NULL);
+    buffer_add(&f->json, content->data, content->length);
+    json_t *meta = json_loadb((const char *)f->json.data, f->json.length, JSON_DISABLE_EOF_CHECK, NULL);
     f->told = meta != NULL;
     if (meta)
         hashicorp_snapshot_found(f->state, w, meta, read, content->done.process);

@@ -9,6 +9,7 @@
 #include "protocol/bolt.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
+#include "util/json_read.h"
 
 #define STORES_MAX 4096
 #define SEGMENT_LIST_MAX (4u << 20)
@@ -139,7 +140,7 @@ static void segments_changed(const struct telling *t)
     segments_load(t->store);
     const json_t *segments = json_object_get(t->store->segments, "Segments");
     const json_t *last = json_array_get(segments, json_array_size(segments) - 1);
-    uint64_t base = (uint64_t)json_integer_value(json_object_get(last, "BaseIndex"));
+    uint64_t base = jr_uint(last, "BaseIndex");
     if (base && base <= hashicorp_index(&t->state->segments, t->store->directory)) {
         walk_file_fact(t->walk, &(struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = base - 1});
         hashicorp_index_put(&t->state->segments, t->store->directory, base - 1);

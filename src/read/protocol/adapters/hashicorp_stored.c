@@ -7,6 +7,7 @@
 #include "protocol/stored.h"
 #include "util/checksum.h"
 #include "util/digits.h"
+#include "util/json_read.h"
 
 #define META_JSON_MAX (1u << 20)
 #define SNAPSHOT_FILES "snapshots/*-*-*[0-9]/[ms][et]*.[jb]*n" /* meta.json, then state.bin */
@@ -27,7 +28,7 @@ static enum stored_damage state_check(struct stored_file *f, const json_t *meta)
     const char *expected = json_string_value(json_object_get(meta, "CRC"));
     if (!expected) /* The program has its own snapshot store. */
         return STORED_SOUND;
-    if (f->size < (uint64_t)json_integer_value(json_object_get(meta, "Size")))
+    if (f->size < jr_uint(meta, "Size"))
         return STORED_CUT;
 
     uint64_t crc = 0;

@@ -74,9 +74,7 @@ static size_t home_length(const char *path)
 {
     static const char directory[] = "/" KRAFT_DIRECTORY "/";
     const size_t length = (size_t)(text_base_name(path) - path);
-    const size_t suffix = strlen(directory);
-    const bool is_inside = length >= suffix && !memcmp(path + length - suffix, directory, suffix);
-    return is_inside ? length - suffix + 1 : 0;
+    return text_bytes_end(path, length, directory) ? length - strlen(directory) + 1 : 0;
 }
 
 static struct replica *replica_get(struct replicas *all, uint32_t process, const char *home, size_t length)

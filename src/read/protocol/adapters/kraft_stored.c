@@ -4,7 +4,6 @@
 #include "protocol/adapters/kraft.h"
 
 #define SEGMENT_NAME "[0-9]*[0-9].log"
-#define SECTOR 512 /* A power failure may keep the size of a file, and lose its last sectors. */
 
 struct batches {
     struct walk *walk;
@@ -103,12 +102,7 @@ static void segment_read(void *state, struct walk *w, struct stored_file *f)
         return;
 
     const struct stored_records records = {&b, 1, batch_check, segment_take};
-    struct stored_tail tail = stored_records_read(f, 0, f->size, &records);
-    if (f->is_last && tail.damage == STORED_CUT)
-        tail.damage = STORED_TAIL_CUT;
-    else if (f->is_last && stored_tail_is_torn(f, &tail, SECTOR))
-        tail.damage = STORED_TORN;
-    stored_report(f, tail.offset, tail.damage);
+    stored_appended_read(f, &records);
 }
 
 static void snapshot_take(void *context, size_t offset, size_t length)

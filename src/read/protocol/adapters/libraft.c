@@ -37,10 +37,10 @@ char *libraft_configuration(const uint8_t *p, size_t length, bool people)
     const uint8_t *end = p + length;
     char *out = NULL;
     size_t size = 0;
-    FILE *f = length < 9 || *p != 1 ? NULL : open_memstream(&out, &size);
-    uint64_t n = f ? le64(p + 1) : 0;
-    if (!f)
+    if (length < 9 || *p != 1)
         return NULL;
+    FILE *f = xopen_memstream(&out, &size);
+    uint64_t n = le64(p + 1);
     p += 9;
     for (uint64_t i = 0; i < n && end - p > 9; i++) {
         const uint8_t *nul = memchr(p + 8, '\0', (size_t)(end - p) - 8);

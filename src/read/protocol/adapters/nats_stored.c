@@ -22,7 +22,6 @@
 #define ID_DIGITS "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 #define HASH_LENGTH 8
 #define PEERS_MOST 256
-#define SECTOR 512
 
 /* Offsets in a record of a block: length (4), sequence (8), time (8), the subject's length (2), message, hash. */
 enum { RECORD_SEQUENCE = 4, RECORD_SUBJECT = 20, RECORD_MESSAGE = 22 };
@@ -206,8 +205,8 @@ static enum stored_damage record_check(void *context, size_t offset, size_t *len
     b->file->touch(b->file->context, offset, whole);
     buffer_add(&covered, record + RECORD_SEQUENCE, RECORD_SUBJECT - RECORD_SEQUENCE);
     buffer_add(&covered, record + RECORD_MESSAGE, whole - RECORD_MESSAGE - HASH_LENGTH);
-    const bool matches =
-        HighwayHash64_Portable(b->key, (const char *)covered.data, covered.length) == le64(record + whole - HASH_LENGTH);
+    const bool matches = HighwayHash64_Portable(b->key, (const char *)covered.data, covered.length) ==
+                         le64(record + whole - HASH_LENGTH);
     free(covered.data);
     return matches ? STORED_SOUND : STORED_CHECKSUM;
 }
@@ -301,12 +300,7 @@ static void block_read(void *state, struct walk *w, struct stored_file *f)
     key_find(b.key, f, suffix);
 
     const struct stored_records records = {&b, 1, record_check, record_take};
-    struct stored_tail tail = stored_records_read(f, 0, f->size, &records);
-    if (f->is_last && tail.damage == STORED_CUT)
-        tail.damage = STORED_TAIL_CUT;
-    else if (f->is_last && stored_tail_is_torn(f, &tail, SECTOR))
-        tail.damage = STORED_TORN;
-    stored_report(f, tail.offset, tail.damage);
+    stored_appended_read(f, &records);
 }
 
 /* A group with memory storage has these files too, but no log. */

@@ -10,6 +10,7 @@
 
 #include "protocol/adapter.h"
 #include "protocol/message_bytes.h"
+#include "util/alloc.h"
 #include "util/bytes.h"
 
 /* Request {u8 0, u8 type, i32 from, to, u64 term, last term, last index, commit index, u32 length, checksum, flags},
@@ -170,9 +171,9 @@ static char *members_of(struct walk *w, const uint8_t *p, size_t length)
         return NULL;
     p += 21 + le32(p + 17);
     uint32_t count = le32(p);
-    FILE *out = count && count <= SERVERS_MAX ? open_memstream(&text, &size) : NULL;
-    if (!out)
+    if (!count || count > SERVERS_MAX)
         return NULL;
+    FILE *out = xopen_memstream(&text, &size);
     p += 4;
     uint32_t done = 0;
     while (done < count && server_write(w, &p, end, out, !done))

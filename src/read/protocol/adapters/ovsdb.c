@@ -17,11 +17,6 @@
 
 /* --- JSON --- */
 
-static void copy_name(char out[RAFT_NODE_NAME], const char *text)
-{
-    snprintf(out, RAFT_NODE_NAME, "%s", text);
-}
-
 /* The same bytes for equal values, whatever the order of the keys on the wire or on disk. */
 static char *canonical(const json_t *value)
 {
@@ -254,22 +249,22 @@ static void decode_snapshot(struct walk *w, const json_t *args, struct raft_mess
 
 static void decode_vote(const json_t *args, struct raft_message *m)
 {
-    m->pre_vote = json_is_true(json_object_get(args, "is_prevote"));
+    m->pre_vote = jr_bool(args, "is_prevote");
     if (m->type == RAFT_REQUEST_VOTE) {
         m->prev_index = jr_uint(args, "last_log_index");
         m->prev_term = jr_uint(args, "last_log_term");
-        m->may_disregard = !m->pre_vote && !json_is_true(json_object_get(args, "leadership_transfer"));
+        m->may_disregard = !m->pre_vote && !jr_bool(args, "leadership_transfer");
         return;
     }
     /* A refusal names whom the sender voted for instead. */
-    copy_name(m->vote, jr_text(args, "vote"));
+    jr_text_copy(args, "vote", m->vote, RAFT_NODE_NAME);
     m->success = *m->to && !strcmp(m->vote, m->to);
 }
 
 static void decode_args(struct walk *w, const json_t *args, struct raft_message *m)
 {
-    copy_name(m->from, jr_text(args, "from"));
-    copy_name(m->to, jr_text(args, "to"));
+    jr_text_copy(args, "from", m->from, RAFT_NODE_NAME);
+    jr_text_copy(args, "to", m->to, RAFT_NODE_NAME);
     m->term = jr_uint(args, "term");
     switch (m->type) {
     case RAFT_APPEND_ENTRIES: case RAFT_APPEND_ENTRIES_RESULT:
@@ -296,7 +291,7 @@ static void raft_notification(struct walk *w, struct way *way, const json_t *obj
     if (*m.from)
         snprintf(way->sender, sizeof way->sender, "%s", m.from);
     char cluster[RAFT_NODE_NAME];
-    copy_name(cluster, jr_text(args, "cluster"));
+    jr_text_copy(args, "cluster", cluster, RAFT_NODE_NAME);
     if (*m.from && way->direction == FLOW_SENT)
         walk_member(w, &adapter_ovsdb, at, m.from, cluster);
     walk_message(w, way, at, &m, whole);
@@ -346,7 +341,7 @@ static void request_name(const struct way *way, const json_t *object, char out[4
     if (id && strlen(out) + strlen(id) < 48)
         strcat(out, id);
     else if (id)
-        snprintf(out + strlen(out), 48 - strlen(out), "%016llx", (unsigned long long)map_text_key(id));
+        text_appendf(out, 48, "%016llx", (unsigned long long)map_text_key(id));
     free(id);
 }
 
@@ -469,7 +464,7 @@ struct file {
 
 static bool file_mine(const struct flow_write *w)
 {
-    return w->length >= strlen(OVSDB_MAGIC) && !memcmp(w->data, OVSDB_MAGIC, strlen(OVSDB_MAGIC));
+    return text_bytes_start(w->data, w->length, OVSDB_MAGIC);
 }
 
 static void *file_create(void *state, const char *path)
@@ -499,9 +494,9 @@ static void configuration_fact(struct walk *w, uint64_t index, const json_t *ser
 static void header_facts(struct walk *w, const json_t *record)
 {
     char cluster[RAFT_NODE_NAME]; /* A server that has not joined yet may not know it. */
-    copy_name(cluster, jr_text(record, "cluster_id"));
+    jr_text_copy(record, "cluster_id", cluster, RAFT_NODE_NAME);
     struct raft_fact node = {.kind = RAFT_FACT_NODE, .text = *cluster ? cluster : NULL};
-    copy_name(node.peer, jr_text(record, "server_id"));
+    jr_text_copy(record, "server_id", node.peer, RAFT_NODE_NAME);
     walk_file_fact(w, &node);
     if (!json_object_get(record, "prev_index"))
         return;
@@ -528,7 +523,7 @@ void ovsdb_record_facts(struct walk *w, uint64_t *term, const json_t *record)
     } else if (json_object_get(record, "vote")) {
         term_fact(w, term, fact.term);
         fact.kind = RAFT_FACT_VOTE;
-        copy_name(fact.peer, jr_text(record, "vote"));
+        jr_text_copy(record, "vote", fact.peer, RAFT_NODE_NAME);
         walk_file_fact(w, &fact);
     } else if (json_object_get(record, "commit_index")) {
         fact.kind = RAFT_FACT_COMMIT;

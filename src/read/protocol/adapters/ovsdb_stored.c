@@ -8,6 +8,7 @@
 
 #include "protocol/adapters/ovsdb.h"
 #include "protocol/stored.h"
+#include "util/json_read.h"
 #include "util/text.h"
 
 #define VALUE_MAX (256u << 10) /* A longer value is not parsed: the first record holds the whole database. */
@@ -100,7 +101,7 @@ static void other_facts(struct walk *w, const json_t *record)
     if (!leader)
         return;
     struct raft_fact fact = {.kind = RAFT_FACT_ROLE, .role = 2};
-    fact.term = (uint64_t)json_integer_value(json_object_get(record, "term"));
+    fact.term = jr_uint(record, "term");
     text_copy(leader, fact.peer, sizeof fact.peer);
     walk_file_fact(w, &fact);
 }

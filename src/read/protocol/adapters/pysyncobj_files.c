@@ -43,7 +43,7 @@ static const char *command_words(uint8_t type, const struct pickle_value *v, cha
         snprintf(out, size, "#%s%s", method, arguments ? text : "()");
         if (pickle_item(v, 2)) {
             pickle_print(pickle_item(v, 2), text, sizeof text);
-            snprintf(out + strlen(out), size - strlen(out), "%s", text);
+            text_appendf(out, size, "%s", text);
         }
     }
     return out;

@@ -55,16 +55,15 @@ char *raftkv_members(struct walk *w, const uint8_t *text, size_t length)
     char *out = NULL, sign, address[RAFTKV_ADDRESS], id_text[24];
     uint64_t id;
     size_t size = 0, n = 0;
-    FILE *f = open_memstream(&out, &size);
-    for (size_t i = 0; f && i < length; i += n + 1) {
+    FILE *f = xopen_memstream(&out, &size);
+    for (size_t i = 0; i < length; i += n + 1) {
         if (!(n = member_parse(text + i, length - i, &id, &sign, address)))
             break;
         snprintf(id_text, sizeof id_text, "%" PRIu64, id);
         walk_address(w, address, id_text);
         fprintf(f, "%s%s%s", i ? " " : "", id_text, sign == '~' ? "*" : "");
     }
-    if (f)
-        fclose(f);
+    fclose(f);
     if (n)
         return out;
     free(out);
