@@ -19,10 +19,9 @@ struct naming {
     bool is_new; /* The line itself assigns this value. */
 };
 
-struct namer *namer_create(const struct graph *g, struct store *s)
+struct namer *namer_create(const struct graph *g)
 {
     struct namer *n = xmalloc(sizeof *n);
-    (void)s;
     *n = (struct namer){g, .program = code_program(g->code)};
     program_read_dwarf(n->program);
     return n;

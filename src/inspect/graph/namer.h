@@ -21,7 +21,7 @@ struct named_values {
 };
 
 struct namer;
-struct namer *namer_create(const struct graph *g, struct store *s);
+struct namer *namer_create(const struct graph *g);
 void namer_destroy(struct namer *n); /* accepts NULL */
 
 /* Adds what a reader of `line` wants to know about an operation: the operands of a comparison, or of the comparison of

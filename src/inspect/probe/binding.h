@@ -59,7 +59,6 @@ bool binding_is_node_type(const struct binding *b, const struct type *t);
 
 /* nodes.c */
 void action_init(struct action *a, struct nodes *n, struct hit *h);
-bool statement_is_active(const struct nodes *n, enum probe_mode mode, const struct statement *s);
 bool place_execute(struct action *a, const struct bound_place *p);
 bool statements_execute(struct action *a, const struct probe_block *block); /* for the life at hand */
 bool action_failed(const struct action *a, unsigned line, const char *what, struct drd_error *e);

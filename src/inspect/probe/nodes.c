@@ -238,7 +238,7 @@ static bool execute(struct action *a, const struct statement *s, void *context)
     }
 }
 
-bool statement_is_active(const struct nodes *n, enum probe_mode mode, const struct statement *s)
+static bool statement_is_active(const struct nodes *n, enum probe_mode mode, const struct statement *s)
 {
     if (n->now->disabled & probe_word_check(s->word))
         return false;

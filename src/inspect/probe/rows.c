@@ -68,7 +68,7 @@ void print_probe_fini(struct print_probe *p)
     expr_free(p->condition);
 }
 
-bool print_probe_has_wildcard(const struct print_probe *p)
+static bool print_probe_has_wildcard(const struct print_probe *p)
 {
     for (size_t i = 0, length = place_name_length(p->place); i < length; i++) {
         if (p->place[i] == '*' && (!i || p->place[i - 1] != '('))

@@ -17,7 +17,6 @@ struct print_probe {
 
 bool print_probe_parse(struct print_probe *p, const char *text, struct drd_error *e);
 void print_probe_fini(struct print_probe *p);
-bool print_probe_has_wildcard(const struct print_probe *p);
 /* An expression must be right at one site at least, since inlined copies differ in their variables. */
 bool print_probe_check(struct program *program, const struct print_probe *p, const struct expr *x,
                        const struct sites *sites, struct drd_error *e);

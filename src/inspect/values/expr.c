@@ -391,7 +391,7 @@ static bool compare(struct reader *r, struct value a, struct value b, int *order
     return true;
 }
 
-bool value_equal(struct reader *r, struct value a, struct value b, bool *is_equal)
+static bool value_equal(struct reader *r, struct value a, struct value b, bool *is_equal)
 {
     int order = 1;
     bool is_compared = compare(r, a, b, &order);

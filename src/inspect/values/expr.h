@@ -31,6 +31,5 @@ bool expr_truth(const struct expr *x, struct reader *r, const struct expr_scope 
 /* Whether `left == x` holds. An enum also equals its number, and its name as a string. */
 bool expr_equals(struct value left, const struct expr *x, struct reader *r, const struct expr_scope *scope,
                  bool *holds);
-bool value_equal(struct reader *r, struct value a, struct value b, bool *is_equal);
 
 #endif

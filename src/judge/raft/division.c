@@ -20,7 +20,6 @@ struct part {
 
 struct parts {
     struct raft_division *division;
-    const struct raft_bonds *bonds;
     const struct raft_model *model;
     struct part *of;
     enum raft_unity *unity; /* by cluster */
@@ -125,7 +124,7 @@ static void bonds_join(struct parts *all, const struct raft_bond *bond, size_t c
 static void parts_init(struct parts *all, struct raft_division *d, const struct raft_bonds *bonds,
                        const struct raft_model *m)
 {
-    *all = (struct parts){d, bonds, m, .of = xcalloc(m->nodes + 1, sizeof *all->of),
+    *all = (struct parts){d, m, .of = xcalloc(m->nodes + 1, sizeof *all->of),
                           .unity = xcalloc(m->clusters + 1, sizeof *all->unity)};
     for (size_t i = 0; i < m->nodes; i++) {
         const bool is_member = m->node[i].speaks && m->node[i].member == i;

@@ -60,7 +60,6 @@ bool entries_kept(const struct raft_model *m, size_t cluster, uint64_t first, ui
 struct raft_variant *entry_revive(struct raft_cluster *c, uint64_t index);
 
 /* terms.c: who led, who voted, who is who. */
-struct raft_term *term_make(struct raft_cluster *c, uint64_t term);
 void term_led(struct step *s, uint64_t term, enum raft_how how);
 void term_heard(struct step *s, uint64_t term, const char *id);
 void term_vote(struct step *s, uint64_t term, const char *candidate);

@@ -25,7 +25,7 @@ struct raft_term *raft_cluster_term(struct raft_cluster *c, uint64_t term)
     return place < c->terms && c->term[place].term == term ? &c->term[place] : NULL;
 }
 
-struct raft_term *term_make(struct raft_cluster *c, uint64_t term)
+static struct raft_term *term_make(struct raft_cluster *c, uint64_t term)
 {
     size_t place = term_place(c, term);
     if (place < c->terms && c->term[place].term == term)
