@@ -42,6 +42,7 @@ const char *text_unindented(const char *text);                 /* without blanks
 const char *text_next_line(const char *text);                  /* after the next '\n', or else at the end */
 bool text_ends_caseless(const char *text, const char *end);
 bool text_has_word(const char *text, const char *word); /* with no text_is_in_word on either side; false for "" */
+bool text_has_token(const char *text, const char *token); /* the same, but '_' may stand beside it */
 /* Whether bytes without a zero at their end are, start with or end with a text. */
 bool text_bytes_are(const void *bytes, size_t length, const char *text);
 bool text_bytes_start(const void *bytes, size_t length, const char *start);

@@ -40,13 +40,28 @@ bool text_ends_caseless(const char *text, const char *end)
     return strlen(text) >= length && !strncasecmp(text + strlen(text) - length, end, length);
 }
 
-bool text_has_word(const char *text, const char *word)
+static int is_in_word(int c)
 {
-    for (const char *at = text; *word && (at = strstr(at, word)); at++) {
-        if ((at == text || !text_is_in_word(at[-1])) && !text_is_in_word(at[strlen(word)]))
+    return text_is_in_word((char)c);
+}
+
+static bool has_apart(const char *text, const char *part, int (*joins)(int c))
+{
+    for (const char *at = text; *part && (at = strstr(at, part)); at++) {
+        if ((at == text || !joins((unsigned char)at[-1])) && !joins((unsigned char)at[strlen(part)]))
             return true;
     }
     return false;
+}
+
+bool text_has_word(const char *text, const char *word)
+{
+    return has_apart(text, word, is_in_word);
+}
+
+bool text_has_token(const char *text, const char *token)
+{
+    return has_apart(text, token, isalnum);
 }
 
 bool text_bytes_are(const void *bytes, size_t length, const char *text)

@@ -188,11 +188,6 @@ void excerpts_json(const struct excerpts *all, struct json_writer *j)
         jw_end(j);
 }
 
-static bool fact_write(struct store *s, const void *text)
-{
-    return store_fact_set(s, EXCERPT_FACT, text, NULL);
-}
-
 /* Lines from a checkout are not stored: the run may be somebody else's, and go back there. */
 void excerpts_store(const struct excerpts *all, struct store *s)
 {
@@ -214,7 +209,7 @@ void excerpts_store(const struct excerpts *all, struct store *s)
 
     char *stored = store_fact_text(s, EXCERPT_FACT);
     if (written && strcmp(stored, text) != 0)
-        kept_change(s, fact_write, text);
+        kept_fact_set(s, EXCERPT_FACT, text);
     free(stored);
     free(text);
 }

@@ -168,16 +168,6 @@ static bool panics_trace(struct panics *all, struct tracer *t)
     return !points || (stop && stop->reason != TRACER_DIVERGED);
 }
 
-struct stored_fact {
-    const char *key, *value;
-};
-
-static bool fact_write(struct store *s, const void *context)
-{
-    const struct stored_fact *fact = context;
-    return store_fact_set(s, fact->key, fact->value, NULL);
-}
-
 static void panics_store(const struct panics *all, struct store *s, const char *key)
 {
     char *text = NULL;
@@ -199,7 +189,7 @@ static void panics_store(const struct panics *all, struct store *s, const char *
     }
     jw_end(&j);
     fclose(out);
-    kept_change(s, fact_write, &(struct stored_fact){key, text});
+    kept_fact_set(s, key, text);
     free(text);
 }
 

@@ -24,15 +24,6 @@ static struct complaint_place log_end(const struct node_logs *logs, size_t node)
     return end;
 }
 
-static bool has_word(const char *line, const char *word)
-{
-    for (const char *p = line; *word && (p = strstr(p, word)); p++) {
-        if ((p == line || !isalnum((unsigned char)p[-1])) && !isalnum((unsigned char)p[strlen(word)]))
-            return true;
-    }
-    return false;
-}
-
 static bool reports_unreachable(const char *line, const struct disk_peer *member)
 {
     static const char *const words[] = {
@@ -41,12 +32,12 @@ static bool reports_unreachable(const char *line, const struct disk_peer *member
     struct peer_address address;
     if (!text_mentions_any(line, words))
         return false;
-    if (strlen(member->id) >= ID_SHORTEST && has_word(line, member->id))
+    if (strlen(member->id) >= ID_SHORTEST && text_has_token(line, member->id))
         return true;
     char text[sizeof address.host + TEXT_MAX] = "";
     if (peer_address_read(member->address, &address))
         snprintf(text, sizeof text, "%s:%u", address.host, address.port);
-    return has_word(line, text);
+    return text_has_token(line, text);
 }
 
 /* Whether the node kept complaining about the member until the end of its log. */

@@ -14,15 +14,6 @@
 #define STARTUP (30 * SECOND)
 #define AT_ONCE (2 * SECOND) /* from the read of a file to the message of the exit */
 
-static bool names_node(const char *message, const char *node)
-{
-    for (const char *at = message; (at = strstr(at, node)); at++) {
-        if ((at == message || !isalnum((unsigned char)at[-1])) && !isalnum((unsigned char)at[strlen(node)]))
-            return true;
-    }
-    return false;
-}
-
 static const struct store_process *speaker_of(const struct account *a)
 {
     return a->item ? store_process_find(a->verdict->process, a->verdict->processes, a->item->process) : NULL;
@@ -85,7 +76,7 @@ static bool is_missed(const struct account *a, const struct exit_group *g)
         return is_asked_in_vain(a, *g->node);
     if (!a->item)
         return false;
-    return link_reports_wait(a->item->message) && (g->count > 1 || names_node(a->item->message, *g->node));
+    return link_reports_wait(a->item->message) && (g->count > 1 || text_has_token(a->item->message, *g->node));
 }
 
 static bool stays_down(const struct account *a, const struct store_process *p)

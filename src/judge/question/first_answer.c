@@ -17,11 +17,6 @@
 #define ANSWER_FACT "first_answer"
 #define LINK_FACT "rule_link"
 
-static bool fact_write(struct store *s, const void *text)
-{
-    return store_fact_set(s, ANSWER_FACT, text, NULL);
-}
-
 static void answer_store(const struct first_answer *a, struct store *s, const char *key)
 {
     char *text = NULL;
@@ -34,7 +29,7 @@ static void answer_store(const struct first_answer *a, struct store *s, const ch
     why_answer_json(&a->answer, &j);
     jw_end(&j);
     fclose(out);
-    kept_change(s, fact_write, text);
+    kept_fact_set(s, ANSWER_FACT, text);
     free(text);
 }
 
@@ -136,11 +131,6 @@ void first_answer_conclude(struct conclusion *c, const struct conclusion_run *ru
 
 /* ---- from a broken rule to a failed check ---- */
 
-static bool link_write(struct store *s, const void *text)
-{
-    return store_fact_set(s, LINK_FACT, text, NULL);
-}
-
 static bool check_tests_decision(struct why *w, const struct conclusion *c)
 {
     struct why_start decision, check;
@@ -175,7 +165,7 @@ void first_answer_link_rule(struct conclusion *c, const struct conclusion_run *r
         free(result);
         result = xasprintf("%s%d", key, check_tests_decision(w, c));
         if (w->graphs && !tracer_any_failed())
-            kept_change(run->store, link_write, result);
+            kept_fact_set(run->store, LINK_FACT, result);
     }
     if (text_starts(result, key) && text_ends(result, "1") && v->cause.evidence == CLAIM_POSSIBLE)
         v->cause.evidence = CLAIM_SEEN;

@@ -1,5 +1,6 @@
 #include "failure/internal.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,8 +35,7 @@ static void add_rows(struct said *w, enum grammar_state state, const struct gram
     for (; table->pattern; table++) {
         if (table->in != state)
             continue;
-        if (w->rows == ROWS_MOST) /* The tables are constant, so every test would show this. */
-            abort();
+        assert(w->rows < ROWS_MOST);
         struct row *r = &w->row[w->rows++];
         r->grammar = table;
         match_literal_of(table->pattern, &r->literal);

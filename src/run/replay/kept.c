@@ -146,6 +146,21 @@ void kept_change(struct store *s, bool (*write)(struct store *s, const void *con
         execute(s, "PRAGMA query_only=1");
 }
 
+struct fact {
+    const char *key, *value;
+};
+
+static bool fact_write(struct store *s, const void *context)
+{
+    const struct fact *fact = context;
+    return store_fact_set(s, fact->key, fact->value, NULL);
+}
+
+void kept_fact_set(struct store *s, const char *key, const char *value)
+{
+    kept_change(s, fact_write, &(struct fact){key, value});
+}
+
 void kept_write(struct stack *s)
 {
     kept_change(s->store, rows_write, s);

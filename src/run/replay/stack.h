@@ -104,5 +104,6 @@ bool kept_read(struct stack *s);
 void kept_write(struct stack *s);
 /* Calls `write` in a transaction, although the run was opened for reading. Does nothing if the file cannot be written. */
 void kept_change(struct store *s, bool (*write)(struct store *s, const void *context), const void *context);
+void kept_fact_set(struct store *s, const char *key, const char *value); /* in that way */
 
 #endif

@@ -21,6 +21,7 @@ static void words_are_whole(void **state)
     assert_true(text_has_word("n10 and n1.", "n1"));
     assert_false(text_has_word("n10 and _n1", "n1"));
     assert_false(text_has_word("n1", ""));
+    assert_true(text_has_token("n10 and _n1", "n1") && !text_has_token("n10", "n1"));
 }
 
 static void bytes_end_with_their_length(void **state)
