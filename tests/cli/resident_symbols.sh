@@ -22,7 +22,8 @@ native_tests='
     suite_is_in_program suite_test_at tracer_memory tracer_unwinder unwinder_destroy unwinder_name unwinder_trace'
 # Errors and rare paths use these, and are left to drd. Some compiler flags bring __assert_fail and fopen64.
 c_library='
-    __assert_fail exit fclose ferror fnmatch fopen fopen64 fprintf fread munmap stderr stdin strerror strverscmp'
+    __assert_fail exit fclose ferror fileno fmemopen fnmatch fopen fopen64 fprintf fputs fread fstat fstat64 munmap putc
+    stderr stdin strerror strverscmp'
 # Only drd itself reads runs, traces processes, masks secrets and converts files.
 drd_only='
     descriptors_create descriptors_destroy descriptors_get descriptors_output descriptors_see descriptors_wants
