@@ -37,7 +37,7 @@ has_jdk() {
 
 PACKAGES_BUILD="cmake make gcc libc6-dev pkg-config libsqlite3-dev libzstd-dev libxxhash-dev libuv1-dev libjansson-dev libexpat1-dev
     libdw-dev libelf-dev zlib1g-dev libcmocka-dev libmsgpack-dev libnghttp2-dev nettle-dev libiberty-dev
-    libhighwayhash-dev libbz2-dev liblzma-dev libzydis-dev ninja-build"
+    libbz2-dev liblzma-dev libzydis-dev ninja-build"
 # The Java agent needs a JDK and ASM. A JDK is large, so the build only uses one that is already installed.
 PACKAGES_JAVA="default-jdk-headless libasm-java"
 if has_jdk; then PACKAGES_BUILD="$PACKAGES_BUILD libasm-java"; fi

@@ -2,7 +2,7 @@
 # they need nothing from the machine but the kernel. Only drd_machine is not, and archive.sh adds its libraries.
 
 # Each item lists the names that one library has in different releases.
-set(STATIC_NAMES sqlite3 uv_a,uv jansson expat dw elf nghttp2 nettle msgpack-c,msgpackc iberty highwayhash xxhash zstd lzma bz2 z)
+set(STATIC_NAMES sqlite3 uv_a,uv jansson expat dw elf nghttp2 nettle msgpack-c,msgpackc iberty xxhash zstd lzma bz2 z)
 foreach(item ${STATIC_NAMES})
   string(REGEX REPLACE "([^,]+)" "lib\\1.a" names ${item})
   string(REPLACE , ";" names ${names})

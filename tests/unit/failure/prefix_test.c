@@ -103,6 +103,9 @@ static void no_prefix(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(collected), cmocka_unit_test(no_prefix),};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(collected),
+        cmocka_unit_test(no_prefix),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

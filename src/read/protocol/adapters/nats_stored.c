@@ -8,13 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <highwayhash/hh_types.h>
 #include <jansson.h>
 
 #include "protocol/stored.h"
 #include "util/alloc.h"
-#include "util/buffer.h"
 #include "util/bytes.h"
+#include "util/highway_hash.h"
 #include "util/sha256.h"
 #include "util/text.h"
 
@@ -59,11 +58,8 @@ static bool is_encrypted(const struct stored_file *f)
     return has_key;
 }
 
-/* The library's header misspells this name. Its other entry, which chooses by the processor, needs libstdc++. */
-uint64_t HighwayHash64_Portable(const HHKey key, const char *bytes, uint64_t size);
-
 /* The key of a file's checksums depends on the group's name. A copy of its directory may have another name. */
-static void key_find(HHKey key, const struct stored_file *f, const char *suffix)
+static void hash_begin(struct highway_hash *hash, const struct stored_file *f, const char *suffix)
 {
     char *path = group_path(f, "meta.inf");
     json_t *meta = json_load_file(path, 0, NULL);
@@ -73,10 +69,23 @@ static void key_find(HHKey key, const struct stored_file *f, const char *suffix)
         *slash = '\0';
 
     char *text = xasprintf("%s%s", name ? name : text_base_name(path), suffix);
-    sha256_of(text, strlen(text), (uint8_t *)key);
+    uint8_t key[SHA256_SIZE];
+    sha256_of(text, strlen(text), key);
+    highway_hash_init(hash, key);
     free(text);
     json_decref(meta);
     free(path);
+}
+
+/* Whether the hash at `end` is that of the bytes from `offset` on. */
+static bool hash_matches(struct highway_hash hash, struct stored_file *f, size_t offset, size_t end)
+{
+    for (; offset < end; offset += STORED_PIECE) {
+        const size_t piece = end - offset < STORED_PIECE ? end - offset : STORED_PIECE;
+        f->touch(f->context, offset, piece);
+        highway_hash_add(&hash, f->data + offset, piece);
+    }
+    return highway_hash_end(&hash) == le64(f->data + end);
 }
 
 /* Leaves `out` empty if the bytes are no id. */
@@ -163,11 +172,9 @@ static void snapshot_read(void *state, struct walk *w, struct stored_file *f)
         return;
     }
 
-    HHKey key;
-    const size_t end = f->size - HASH_LENGTH;
-    key_find(key, f, "");
-    f->touch(f->context, 0, f->size);
-    if (HighwayHash64_Portable(key, (const char *)f->data, end) != le64(f->data + end)) {
+    struct highway_hash hash;
+    hash_begin(&hash, f, "");
+    if (!hash_matches(hash, f, 0, f->size - HASH_LENGTH)) {
         stored_report(f, 0, STORED_CHECKSUM);
         return;
     }
@@ -180,7 +187,7 @@ static void snapshot_read(void *state, struct walk *w, struct stored_file *f)
 struct block {
     struct walk *walk;
     struct stored_file *file;
-    HHKey key;
+    struct highway_hash hash; /* with the block's key, and no bytes yet */
 };
 
 static enum stored_damage record_check(void *context, size_t offset, size_t *length)
@@ -201,13 +208,9 @@ static enum stored_damage record_check(void *context, size_t offset, size_t *len
     if (whole > left)
         return STORED_CUT;
 
-    struct buffer covered = {0}; /* The checksum leaves out the subject's length. */
-    b->file->touch(b->file->context, offset, whole);
-    buffer_add(&covered, record + RECORD_SEQUENCE, RECORD_SUBJECT - RECORD_SEQUENCE);
-    buffer_add(&covered, record + RECORD_MESSAGE, whole - RECORD_MESSAGE - HASH_LENGTH);
-    const bool matches = HighwayHash64_Portable(b->key, (const char *)covered.data, covered.length) ==
-                         le64(record + whole - HASH_LENGTH);
-    free(covered.data);
+    struct highway_hash hash = b->hash;
+    highway_hash_add(&hash, record + RECORD_SEQUENCE, RECORD_SUBJECT - RECORD_SEQUENCE);
+    const bool matches = hash_matches(hash, b->file, offset + RECORD_MESSAGE, offset + whole - HASH_LENGTH);
     return matches ? STORED_SOUND : STORED_CHECKSUM;
 }
 
@@ -297,7 +300,7 @@ static void block_read(void *state, struct walk *w, struct stored_file *f)
     struct block b = {.walk = w, .file = f};
     char suffix[32];
     snprintf(suffix, sizeof suffix, "-%llu", strtoull(text_base_name(f->path), NULL, 10));
-    key_find(b.key, f, suffix);
+    hash_begin(&b.hash, f, suffix);
 
     const struct stored_records records = {&b, 1, record_check, record_take};
     stored_appended_read(f, &records);
