@@ -54,6 +54,9 @@ for encoding in UTF-8 UTF-16 UTF-16BE ISO-8859-1; do
     expect 0 "$drd" catch --failed reports -- false
     has '^No test failed'
 done
-report UTF-8 UTF-16
-refuse 128 'drd*: reports/TEST-a.xml: line 1: *iconv -t UTF-8, and declare that encoding' "$drd" catch --failed reports -- false
+for pair in 'UTF-8 UTF-16' 'UTF-16 UTF-8' 'windows-1252 windows-1252'; do
+    report "${pair% *}" "${pair#* }"
+    refuse 128 'drd*: reports/TEST-a.xml: line 1: *encoding*; save the report as UTF-8, and declare that encoding' \
+        "$drd" catch --failed reports -- false
+done
 leave

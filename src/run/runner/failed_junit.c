@@ -88,7 +88,7 @@ bool failed_parse_junit(struct failed_tests *f, const char *text, size_t length,
     bool is_read = XML_Parse(x.parser, text, (int)length, XML_TRUE) == XML_STATUS_OK;
     const enum XML_Error error = XML_GetErrorCode(x.parser);
     if (error == XML_ERROR_UNKNOWN_ENCODING || error == XML_ERROR_INCORRECT_ENCODING)
-        error_set(e, DRD_EXIT_FATAL, "line 1: %s; convert the report with iconv -t UTF-8, and declare that encoding",
+        error_set(e, DRD_EXIT_FATAL, "line 1: %s; save the report as UTF-8, and declare that encoding",
                   XML_ErrorString(error));
     else if (!is_read)
         error_set(e, DRD_EXIT_FATAL, "line %lu is damaged or cut off (%s); run the tests again for a new report",
