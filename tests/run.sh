@@ -1,6 +1,6 @@
 #!/bin/sh
 # Build and test, from a clean checkout: what finds most faults, in minutes.
-#   sh tests/run.sh [CTEST OPTION]...   the quick tests, or for example -L unit, -R cli/why; installs and builds only what those need
+#   sh tests/run.sh [CTEST OPTION]...   the quick tests, or for example -L unit, -R cli/why/; installs and builds only what those need
 #   sh tests/run.sh --begin             start a change: store its base commit in .ci/base, and select the next slice
 #   sh tests/run.sh --land              the check of a change, in twenty minutes: the build with -Werror, the quick tests,
 #                    formatters and linters, and the long tests that tests/land.txt describes. CI runs this.
@@ -127,13 +127,11 @@ python=$(python3 -c 'import sys; print(sys.executable)')
 [ "$python" = "$(command -v python3)" ] || [ "$python" = /usr/bin/python3 ] || PATH=${python%/*}:$PATH
 tests "$build" "$@" || failed="$failed tests"
 slowest "$build/tests.log"
-# A landing stores no cost: a new cost could change the slices, and CI would run other tests than the author.
-case $mode in
-all) tool costs.py "$build" --all ;;
-some) tool costs.py "$build" --new ;;
-esac
 
 if [ $mode = all ]; then
+    # No other mode changes the checkout. A new cost could change the slices, and CI would run other tests than the author.
+    tool costs.py "$build" --all
+
     # The README's other command. It builds in the same directory, so it cannot run beside the tests.
     step "Quickstart" sh tests/tools/quickstart_check.sh "$build"
 

@@ -5,4 +5,4 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 machine
 first=${3:-1}
-python3 -B "$bench/../cli/loops/check.py" "$build" "$first-$((first + ${2:-500} - 1))" ${KEEP:+--keep "$KEEP"}
+python3 -B "$bench/../cli/replay/loops/check.py" "$build" "$first-$((first + ${2:-500} - 1))" ${KEEP:+--keep "$KEEP"}

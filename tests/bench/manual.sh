@@ -5,7 +5,7 @@
 #   checkout   a clean clone of HEAD, built by the README's docs/quickstart.sh
 #   git        HEAD, built and installed by docs/install.sh from a file:// URL
 #   archive    BUILD's archive, installed by docs/install.sh; build the target `archive` first
-#   package    BUILD's Debian package, made by cpack and unpacked; tests/cli/package.sh tries dpkg on it
+#   package    BUILD's Debian package, made by cpack and unpacked; tests/cli/install/package.sh tries dpkg on it
 # It does not run the README's tests/run.sh, or commands without a "$ ". The tests in tests/cli follow the guides' patterns.
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)

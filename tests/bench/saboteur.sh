@@ -6,4 +6,4 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 machine
 first=${3:-1}
-python3 -B "$bench/../cli/saboteur/check.py" "$build" "$first-$((first + ${2:-500} - 1))" ${RAFT:+--raft} ${KEEP:+--keep "$KEEP"}
+python3 -B "$bench/../cli/verdict/saboteur/check.py" "$build" "$first-$((first + ${2:-500} - 1))" ${RAFT:+--raft} ${KEEP:+--keep "$KEEP"}

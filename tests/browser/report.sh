@@ -39,7 +39,7 @@ expect 0 "$drd" report -o pages/plain.html plain.drd
 
 # A race, whose source and values are markup.
 if [ "$(uname -m)" = x86_64 ]; then
-    cp "$root/tests/cli/report/race.c" .
+    cp "$root/tests/cli/views/report/race.c" .
     cc -g -pthread -o race race.c
     echo "sleep race.c:$(grep -n 'has_replied = 1' race.c | cut -d : -f 1) 1 0.1" >plan
     expect 134 "$drd" simulate --plan plan -o delayed.drd -- ./race
@@ -63,7 +63,7 @@ if [ "$(uname -m)" = x86_64 ]; then
 
     # A service that keeps its keys in memory loses them in a rolling restart.
     mkdir service
-    cp "$root/tests/cli/service/store.c" service
+    cp "$root/tests/cli/service/servers/store.c" service
     cc -g -I"$root/include" -o store service/store.c
     printf '%s: ./store memory\n' a b c >Procfile
     printf 'workload\nat 12 operate a restart\n' >plan

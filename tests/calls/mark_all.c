@@ -1,4 +1,4 @@
-/* Marks (include/drd/drd.h) from everywhere, with texts that are long, wild or not there. tests/cli/marks.sh says what a
+/* Marks (include/drd/drd.h) from everywhere, with texts that are long, wild or not there. tests/cli/record/marks.sh says what a
  * recording of this has to hold. */
 #include "check.h"
 #include <drd/drd.h>

@@ -86,7 +86,7 @@ static void wait_by_calls(void)
 {
     ready = 0;
     pthread_t t = start(sleeps, NULL);
-    for (int i = 0; (!ready || !i) && i < 20000; i++) { /* cli/frames.sh looks at the last of these calls. */
+    for (int i = 0; (!ready || !i) && i < 20000; i++) { /* cli/debugger/frames.sh looks at the last of these calls. */
         compute();
         getppid();
     }

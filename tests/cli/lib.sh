@@ -1,9 +1,12 @@
 # shellcheck shell=sh
-# What the scripts of this folder share. They are called as SCRIPT BUILD SCRATCH and begin with
-#   . "$(dirname "$0")/lib.sh"
+# What the scripts below this folder share. They are called as SCRIPT BUILD SCRATCH and begin with
+#   . "$(dirname "$0")/../lib.sh"
 # which makes SCRATCH anew and the current directory, with room for temporary files and spools: `leave` looks into both.
 set -eu
-. "$(dirname "$0")/../lib/guard.sh"
+# Scripts in other folders of tests/ source this file too, so its caller may be at any depth.
+script_folder=$(cd "$(dirname "$0")" && pwd)/
+# shellcheck source=../lib/guard.sh
+. "${script_folder%/tests/*}/tests/lib/guard.sh"
 drd=$1/drd
 scratch=$2
 rm -rf "$scratch"

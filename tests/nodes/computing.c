@@ -1,4 +1,4 @@
-/* A thread that makes no call, for tests/cli/preempt.sh. The main thread prints its progress, so a replay that preempts
+/* A thread that makes no call, for tests/cli/replay/preempt.sh. The main thread prints its progress, so a replay that preempts
  * it in another iteration diverges. There is no data race.
  *   computing MODE */
 #include <pthread.h>

@@ -1,4 +1,4 @@
-// Goroutines that make no call, for tests/cli/preempt.sh. Only the runtime's signal takes the processor from them.
+// Goroutines that make no call, for tests/cli/replay/preempt.sh. Only the runtime's signal takes the processor from them.
 package main
 
 import (

@@ -1,4 +1,4 @@
-/* Ends as its argument says, each time in another function. tests/cli/crashes.sh knows the lines by their last
+/* Ends as its argument says, each time in another function. tests/cli/failure/crashes.sh knows the lines by their last
  * comments. */
 #include <pthread.h>
 #include <signal.h>

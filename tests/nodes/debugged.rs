@@ -1,4 +1,4 @@
-// What tests/cli/reverse.sh debugs in Rust: one of three threads corrupts the term.
+// What tests/cli/debugger/reverse.sh debugs in Rust: one of three threads corrupts the term.
 use std::sync::Mutex;
 
 static LOCK: Mutex<()> = Mutex::new(());

@@ -1,4 +1,4 @@
-// What tests/cli/debug_go.sh debugs: a goroutine corrupts the term, and the test notices it later.
+// What tests/cli/debugger/debug_go.sh debugs: a goroutine corrupts the term, and the test notices it later.
 package kv
 
 import (

@@ -1,4 +1,4 @@
-/* What tests/cli/gdb.sh debugs: steps that are counted, printed, stated and drawn for, and some ways to end. Built with -g and -O1.
+/* What tests/cli/debugger/gdb.sh debugs: steps that are counted, printed, stated and drawn for, and some ways to end. Built with -g and -O1.
  *   gdb_node exit|kill|crash|trap [STEPS] */
 #include <signal.h>
 #include <stdio.h>

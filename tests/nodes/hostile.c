@@ -2,7 +2,7 @@
    something
  * else: markup, handlers, the end of a script, overrides of direction, bytes that are no UTF-8, a megabyte. What it states
  * by marks
- * breaks State Machine Safety, so that all of it is told. tests/cli/report.sh and tests/browser/report.sh record it. */
+ * breaks State Machine Safety, so that all of it is told. tests/cli/views/report.sh and tests/browser/report.sh record it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

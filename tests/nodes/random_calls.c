@@ -1,5 +1,5 @@
 /* Two processes that make calls at random, fitting ones and others, on descriptors of every kind, of which each has a
- * duplicate. What they are answered means nothing: two runs of one seed are compared (tests/cli/lease.sh). */
+ * duplicate. What they are answered means nothing: two runs of one seed are compared (tests/cli/simulate/lease.sh). */
 #include <poll.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>

@@ -1,4 +1,4 @@
-/* Three nodes in one process that only state marks, for tests/cli/library_rules.sh.
+/* Three nodes in one process that only state marks, for tests/cli/service/library_rules.sh.
  *
  *   twice   node 3 votes twice in a term
  *   both    and node 1 later adds two voters at once

@@ -1,4 +1,4 @@
-/* Five nodes that follow one script of Raft messages, for tests/cli/grades.sh: scripted_raft ID SCENE.
+/* Five nodes that follow one script of Raft messages, for tests/cli/raft/grades.sh: scripted_raft ID SCENE.
  *
  * n2 has an uncommitted entry, and n3 commits another entry at that index. The scene says what follows:
  *

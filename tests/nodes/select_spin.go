@@ -1,4 +1,4 @@
-// For tests/cli/spin_waits.sh. With an argument, a goroutine spins in a select on a closed channel, and the program
+// For tests/cli/simulate/spin_waits.sh. With an argument, a goroutine spins in a select on a closed channel, and the program
 // fails. Without one, it computes for long in a loop that has a select too.
 package main
 

@@ -1,4 +1,4 @@
-/* What tests/cli/frames.sh looks at: one call of each kind, each deep in functions that are known by name. A comment at the end
+/* What tests/cli/debugger/frames.sh looks at: one call of each kind, each deep in functions that are known by name. A comment at the end
  * of a line is what the test finds the line by. Built with -g and -O1, which puts the function marked so inline. */
 #include <dlfcn.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-/* Says what it sees of the faults of the simulated world (tests/cli/simulate_faults.sh). Every line begins with CLOCK_MONOTONIC in ms,
+/* Says what it sees of the faults of the simulated world (tests/cli/simulate/simulate_faults.sh). Every line begins with CLOCK_MONOTONIC in ms,
  * which is 1000 when the world begins.
  *   struck disk FILE          appends a record to FILE every 10 ms and syncs every second one, says what fails, and first what is there
  *   struck clock              the time of day against the monotonic clock, every 50 ms

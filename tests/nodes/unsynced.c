@@ -1,4 +1,4 @@
-/* Changes a file in one way, and waits for a power failure: tests/cli/simulate_power.sh and failed_sync.sh.
+/* Changes a file in one way, and waits for a power failure: tests/cli/simulate/simulate_power.sh and failed_sync.sh.
  *
  *   unsynced SCENE FILE
  *   unsynced show FILE...    prints each file's content, with one character for each run of equal bytes */

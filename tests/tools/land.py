@@ -21,7 +21,7 @@ from costs import ROOT, rows, stored_costs, test_numbers
 BASE = ROOT / ".ci/base"
 BASE_HEADING = "# `sh tests/run.sh --begin` writes this file, and `sh tests/run.sh --land` reads it.\n"
 
-# A new test has no cost until tests/run.sh has run it. It counts as the limit of a quick test, or as two average long
+# A new test has no cost until costs.py has stored it. It counts as the limit of a quick test, or as two average long
 # scripts.
 ASSUMED_QUICK_COST = 3
 ASSUMED_LONG_COST = 30
@@ -92,8 +92,9 @@ def words_for(file):
         return {"/.github"}
     if len(parts) <= 2:
         return {file.name, f"/{file.name}"}
-    # The first two parts, such as tests/cli or docs/examples, are in too many paths to tell scripts apart.
-    return {f"/{parts[2]}", f"/{parts[2].removesuffix('.c')}"}
+    # The first parts, such as docs/examples or tests/cli/why, are in too many paths to tell scripts apart.
+    name = parts[3] if parts[:2] == ("tests", "cli") and len(parts) > 3 else parts[2]
+    return {f"/{name}", f"/{name.removesuffix('.c')}"}
 
 
 def uses_any(script, files):
@@ -231,7 +232,7 @@ def choose(build):
     # These come last, because a search of text finds too many.
     without_room += landing.take_what_fits("long tests whose inputs changed", affected)
     print(f"  {'total':<44}{len(landing.chosen):>5} tests{landing.rules.budget - landing.room:>7.0f} s")
-    print_names("costs that are only assumed", landing.unmeasured)
+    print_names("assumed costs; after a run, tests/tools/costs.py BUILD --new stores them", landing.unmeasured)
     print_left_out(landing, set(without_room))
 
     # The first three numbers are a range, which stays empty. ctest drops a last number that has no comma after it.

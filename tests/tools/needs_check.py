@@ -145,7 +145,7 @@ def main():
     groups = set(re.findall(r"^GROUP_(\w+)=", packages, re.M))
     long_only = set(re.search(r'^GROUPS_LONG_ONLY="([^"]*)"', packages, re.M)[1].split())
     problems = []
-    for folder in ("cli", "calls", "cluster", "browser"):
+    for folder in ("cli/*", "calls", "cluster", "browser"):
         for script in sorted(TESTS.glob(f"{folder}/*.sh")):
             if script.stem in NOT_TESTS:
                 continue

@@ -15,6 +15,7 @@ the commands after a "$ ", and not the patterns for the reader's own files. The 
 With --outputs, a command that an earlier guide left in FILE does not run again, and the others are added to FILE. So pages can share a search.
 """
 
+import glob
 import json
 import os
 import re
@@ -272,8 +273,8 @@ def follow(target: str, options: list[str]) -> None:
 
 
 def check_guides() -> None:
-    folder = os.path.join(sources, "tests/cli")
-    scripts = "".join(text(f"tests/cli/{name}") for name in os.listdir(folder) if name.endswith((".sh", ".inc")))
+    names = glob.glob("tests/cli/*/*", root_dir=sources)
+    scripts = "".join(text(name) for name in names if name.endswith((".sh", ".inc")))
     listed = linked(INDEX, text(INDEX).partition("## Guides\n")[2].partition("\n## ")[0])
     if not listed:
         wrong(f"{INDEX} lists no guides")

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Saves what a release's own build makes, for tests/cli/compat_releases.sh.
+# Saves what a release's own build makes, for tests/cli/compat/compat_releases.sh.
 #   release_keep.sh BUILD NAME
 set -eu
 build=$(cd "$1" && pwd)

@@ -1,6 +1,6 @@
 """Draws runs of Go tests whose subject is known, and checks it: subject_cases.py DRD PROGRAM FIRST_SEED COUNT
 
-PROGRAM has the tests of cli/subject_cases.sh. One of them fails, before or after its own cluster has run.
+PROGRAM has the tests of cli/explain/subject_cases.sh. One of them fails, before or after its own cluster has run.
 """
 
 import json

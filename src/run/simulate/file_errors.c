@@ -1,5 +1,5 @@
 /* The errors with which Linux refuses a file call before it changes anything, in the kernel's order.
- * tests/cli/simulate_files.sh compares them with the kernel. */
+ * tests/cli/simulate/simulate_files.sh compares them with the kernel. */
 #include "simulate/answer.h"
 #include "simulate/tree_internal.h"
 #include "simulate/user.h"

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Shared by tests/tools/release_keep.sh, which saves a release's results, and tests/cli/compat_releases.sh.
+# Shared by tests/tools/release_keep.sh, which saves a release's results, and tests/cli/compat/compat_releases.sh.
 
 # service_make SOURCES
 service_make() {

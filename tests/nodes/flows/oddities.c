@@ -1,4 +1,4 @@
-/* What tests/cli/graph.sh follows besides random programs.
+/* What tests/cli/why/graph.sh follows besides random programs.
  *   oddities divides|faults|hides|loops|loads|maps|spawns|instructions|spins|hangs */
 #include <dlfcn.h>
 #include <math.h>

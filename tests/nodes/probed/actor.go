@@ -1,4 +1,4 @@
-// An election without locks, for tests/cli/probe_guess.sh: each node is a goroutine that reads a channel. The voter
+// An election without locks, for tests/cli/probe/probe_guess.sh: each node is a goroutine that reads a channel. The voter
 // grants every request. With an argument, two clusters with the same ids run side by side instead.
 package main
 

@@ -1,4 +1,4 @@
-// One node with marks that lowers its commit index. For tests/cli/deciding_line.sh.
+// One node with marks that lowers its commit index. For tests/cli/raft/deciding_line.sh.
 mod drd;
 
 struct Node {

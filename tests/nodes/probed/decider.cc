@@ -1,5 +1,5 @@
 // One node with marks that votes twice, or with an argument lowers its commit index. Its marks come later than its
-// decisions, so only a watchpoint finds the line. For tests/cli/deciding_line.sh.
+// decisions, so only a watchpoint finds the line. For tests/cli/raft/deciding_line.sh.
 #include <atomic>
 #include <cstdint>
 #include <memory>

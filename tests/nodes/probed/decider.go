@@ -1,4 +1,4 @@
-// One node with marks that votes twice. For tests/cli/deciding_line.sh.
+// One node with marks that votes twice. For tests/cli/raft/deciding_line.sh.
 package main
 
 import "example.org/decider/drd"

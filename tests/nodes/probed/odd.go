@@ -1,4 +1,4 @@
-// A Raft with unusual habits, for tests/cli/probe_guess.sh: rare names, state behind an embedded pointer, strings for
+// A Raft with unusual habits, for tests/cli/probe/probe_guess.sh: rare names, state behind an embedded pointer, strings for
 // ids and roles, a vote that is a pointer, indices from 0, and snapshots. One goroutine drives all nodes. A crashed
 // node is not told so, and runs on. With BUG=commit, a leader counts only itself.
 package raft

@@ -1,4 +1,4 @@
-// Values of every kind, for tests/cli/probe.sh.
+// Values of every kind, for tests/cli/probe/probe.sh.
 package main
 
 import "os"

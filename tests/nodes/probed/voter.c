@@ -1,4 +1,4 @@
-/* One node in C that votes twice in a term, for tests/cli/probe_files.sh. Its state is a global variable. */
+/* One node in C that votes twice in a term, for tests/cli/probe/probe_files.sh. Its state is a global variable. */
 #include <unistd.h>
 
 static struct {

@@ -1,4 +1,4 @@
-/* The confinement of drd_machine, its decoder, and the cache of graphs. tests/cli/graph.sh tests the graphs. */
+/* The confinement of drd_machine, its decoder, and the cache of graphs. tests/cli/why/graph.sh tests the graphs. */
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>

@@ -1,4 +1,4 @@
-/* The table of names. cli/same_guess shows that the hooks read it in the same way. */
+/* The table of names. cli/watch/same_guess shows that the hooks read it in the same way. */
 #include "meaning/names.h"
 
 #include "lib/check.h"

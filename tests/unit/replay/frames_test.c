@@ -1,5 +1,5 @@
 /* Stacks of events, the parts that need no program: Python's table of lines, what of Go is its library, and what is kept in a run.
- * tests/cli/frames.sh reads real ones. */
+ * tests/cli/debugger/frames.sh reads real ones. */
 #include "replay/frames.h"
 
 #include <sqlite3.h>

@@ -1,4 +1,4 @@
-// Small Rafts in the shapes that libraries have, for tests/cli/probe_shapes.sh. The first argument names the shape.
+// Small Rafts in the shapes that libraries have, for tests/cli/probe/probe_shapes.sh. The first argument names the shape.
 // With "bug" as the second one, a leader commits an entry that only it has. With "restart", a node stops for a moment.
 package main
 
