@@ -27,7 +27,7 @@ packages_need() {
         $root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >/dev/null
 }
 
-# Looks in the same places as CMakeLists.txt.
+# Looks in the same places as src/run/CMakeLists.txt.
 has_jdk() {
     for javac in "${JAVA_HOME-}/bin/javac" "$(command -v javac)" /usr/lib/jvm/*/bin/javac; do
         [ ! -x "$javac" ] || return 0

@@ -282,13 +282,15 @@ static void no_arrow_points_back(void **state)
 {
     (void)state;
     glob_t found;
-    assert_int_equal(glob(DRD_SOURCE_DIR "/src/*", 0, NULL, &found), 0);
+    assert_int_equal(glob(DRD_SOURCE_DIR "/src/*/", 0, NULL, &found), 0);
     assert_int_equal(found.gl_pathc, sizeof areas / sizeof *areas);
     globfree(&found);
 
     assert_int_equal(glob(DRD_SOURCE_DIR "/src/*/*", 0, NULL, &found), 0);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         const char *folder = strrchr(found.gl_pathv[i], '/') + 1;
+        if (!strcmp(folder, "CMakeLists.txt"))
+            continue;
         if (!arrow_find(folder) || !area_find(folder))
             fail_msg("%s has no arrows or no area: add it to this test and to docs/dev/architecture.md", folder);
         check_folder(folder);

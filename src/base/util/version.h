@@ -1,4 +1,4 @@
-/* The version of this build. CMakeLists.txt defines the release, DRD_VERSION, and finds the commit. */
+/* The version of this build. CMakeLists.txt defines the release, DRD_VERSION, and version.cmake finds the commit. */
 #ifndef DRD_UTIL_VERSION_H
 #define DRD_UTIL_VERSION_H
 

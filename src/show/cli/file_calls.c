@@ -1,5 +1,5 @@
 /* Notes the machine's errors in all file calls of the program drd (util/io_error.h). The linker sends those calls here:
- * see WATCHED_CALLS in CMakeLists.txt. Calls inside shared libraries do not come here; store/page.c watches SQLite. */
+ * see WATCHED_CALLS in ../CMakeLists.txt. Calls in shared libraries do not come here; store/page.c watches SQLite. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -49,6 +49,7 @@ endif()
 # An archive that was unpacked here has left the libraries of another drd_machine.
 install(CODE "file(REMOVE_RECURSE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${PRIVATE_LIBRARIES}/drd_machine.libraries\")")
 if(IN_NODES)
+  get_property(WORKLOAD_MODELS GLOBAL PROPERTY WORKLOAD_MODELS)
   install(TARGETS ${IN_NODES} LIBRARY DESTINATION ${PRIVATE_LIBRARIES} RUNTIME DESTINATION ${PRIVATE_LIBRARIES})
   install(FILES ${WORKLOAD_MODELS} ${PROJECT_BINARY_DIR}/drd_python.zip DESTINATION ${PRIVATE_LIBRARIES})
 endif()

@@ -40,6 +40,6 @@ known=$(printf '%s\n' $debug_information $native_tests $c_library $drd_only)
 new=$(echo "$symbols" | awk '$2 == "U" { print $1 }' | grep -vxF "$known") || exit 0
 echo "The resident engine has new undefined symbols:"
 echo "$new"
-echo "Define them in src/inspect/resident, or add their file to ENGINE_SOURCES in CMakeLists.txt."
+echo "Define them in src/inspect/resident, or add their file to ENGINE_SOURCES in src/inspect/hook/CMakeLists.txt."
 echo "If the engine never needs them, list them in tests/cli/probe/resident_symbols.sh."
 exit 1

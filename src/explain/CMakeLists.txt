@@ -1,0 +1,1 @@
+sources_add(drd_core */*.c COLD *)

@@ -1,0 +1,4 @@
+sources_add(drd_core */*.c protocol/adapters/*.c
+  HOT flow/*.c formats/*.c index/*.c protocol/*.c
+  COLD checkout copies merge
+  MUCH_TESTED failure flow formats index protocol)
