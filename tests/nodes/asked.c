@@ -1,4 +1,4 @@
-/* A value that travels from a sender, over a socket and through a file, to a failed check. tests/cli/why/why.sh asks about
+/* A value that travels from a sender, over a socket and through a file, to a failed check. cli/why/why.sh asks about
  * it, and names lines by their comments.
  *   asked send | keep | check | crash | exit | pass */
 #include <assert.h>

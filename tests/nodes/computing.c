@@ -1,5 +1,6 @@
-/* A thread that makes no call, for tests/cli/replay/preempt.sh. The main thread prints its progress, so a replay that preempts
- * it in another iteration diverges. There is no data race.
+/* A thread that makes no call, for cli/replay/preempt.sh. The main thread prints its progress, so a replay that
+ * preempts it in another iteration diverges. There is no data race.
+ *
  *   computing MODE */
 #include <pthread.h>
 #include <sched.h>

@@ -1,4 +1,4 @@
-/* Makes random file calls in a new directory for each seed, and prints their results. tests/cli/simulate/simulate_files.sh
+/* Makes random file calls in a new directory for each seed, and prints their results. cli/simulate/simulate_files.sh
  * compares the simulator's answers with the kernel's.
  *
  *   file_calls FIRST LAST [CALL...]    these seeds, without these calls

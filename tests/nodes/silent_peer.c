@@ -1,4 +1,5 @@
-/* What TCP does when a peer fails: tests/cli/simulate/simulate_tcp.sh. It runs only in the simulator, whose plan has the faults.
+/* What TCP does when a peer fails: cli/simulate/simulate_tcp.sh. It runs only in the simulator, whose plan has the
+ * faults.
  *
  *   silent_peer serve    accepts connections, and never reads
  *   silent_peer watch    connects in several ways, and prints how and in which second each call ends

@@ -1,4 +1,4 @@
-/* What tests/cli/probe/tracer.sh traces. Every mode calls `visit` a known number of times. Built without PIE, so that nm
+/* What cli/probe/tracer.sh traces. Every mode calls `visit` a known number of times. Built without PIE, so that nm
  * gives its addresses.
  *   traced_node locks|turns|computes|spins|maps|forks|hangs|visits */
 #include <fcntl.h>

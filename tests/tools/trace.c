@@ -1,4 +1,4 @@
-/* Drives the tracer for tests/cli/probe/tracer.sh and tests/bench/debugger.sh. POINT is a hexadecimal address, with "w" in
+/* Drives the tracer for cli/probe/tracer.sh and tests/bench/debugger.sh. POINT is a hexadecimal address, with "w" in
  * front for a watchpoint of 8 bytes.
  *   trace hits RUN EVENT POINT...    runs the event's process to its end, and prints the hits and the waiting threads
  *   trace hooks RUN EVENT POINT...   prints the state at each hit of a hook; half of the points are set at a later hit

@@ -1,4 +1,4 @@
-/* TLS records: cut anywhere, with padding and key updates, and damaged at random. tests/cli/raft/tls.sh has real ones. */
+/* TLS records: cut anywhere, with padding and key updates, and damaged at random. cli/raft/tls.sh has real ones. */
 #include "formats/tls.h"
 
 #include <nettle/gcm.h>

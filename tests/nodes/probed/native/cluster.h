@@ -1,5 +1,5 @@
-/* One election and some commits, for the nodes of cli/probe/probe_guess_native.sh. The file that includes this one defines
- * how a node keeps its state. With any argument, node 3 stores a wrong command at index 2. */
+/* One election and some commits, for the nodes of cli/probe/probe_guess_native.sh. The file that includes this one
+ * defines how a node keeps its state. With any argument, node 3 stores a wrong command at index 2. */
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
