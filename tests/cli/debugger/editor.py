@@ -105,7 +105,7 @@ class Editor:
 
 def read_page(kind: str) -> tuple[dict, str]:
     """The configuration, and the command that listens on its port, changed to take any free port."""
-    page = (Path(__file__).parent / "../../docs/drd-replay.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parent / "../../../docs/drd-replay.md").read_text(encoding="utf-8")
     section = page.partition("## In an editor\n")[2].partition("\n## ")[0]
     launch = json.loads(section.partition("```json\n")[2].partition("```")[0])
     [configuration] = [entry for entry in launch["configurations"] if entry["type"] == kind]

@@ -15,7 +15,7 @@ import subprocess
 import rafts
 
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parents[2]
+ROOT = HERE.parents[3]
 PATIENCE = 600  # seconds for one cell
 JOBS = 3  # Most cells only wait.
 NO_SUCCESS = {1, 2, 124, 125}
