@@ -33,7 +33,7 @@ is .failure.moment '{"source":"end"}'
 fails_at 'unknown 0' sh -c 'printf -- "--- FAIL: TestSum (7.00s)\n    sum_test.go:9: wrong sum\nFAIL\n"; exit 1'
 
 # A violation of Raft after the failure is a finding of its own.
-expect 0 cc -I"$sources/../../../include" -o leads "$sources/leads.c"
+expect 0 cc -I"$sources/../../../../include" -o leads "$sources/leads.c"
 leaders='DRD_NODE=n1 ./leads 1 & DRD_NODE=n2 ./leads 2 & DRD_NODE=n3 ./leads 3; wait'
 fails_at 'message 1' sh -c "$leaders; echo 'FAIL: wrong sum'; exit 1"
 is '[.verdict.status, .after_failure]' '["violated",null]'
@@ -62,7 +62,7 @@ if command -v go >/dev/null; then
     is '[.groups[].kind]' '["check"]'
 
     # The same message after the same stall: only the test that waited in it has a cause.
-    export SCENE="STALL=leaderless sh '$sources/../../cluster/workload/stalls.sh' '$1'"
+    export SCENE="STALL=leaderless sh '$sources/../../../cluster/workload/stalls.sh' '$1'"
     fails_at 'call 12' ./late.test -test.run WaitsInScene
     is '.stalls[0] | [.evidence, .link]' '["seen","wait"]'
     fails_at 'call 12' ./late.test -test.run FailsAfterScene

@@ -70,7 +70,7 @@ expect 0 "$drd" report -o page.html runs/order.drd
 grep -q "<h3>Deadlock" page.html || wrong "no deadlock in the page"
 
 # In this run of late.c, which 0.3.0 packed, no time follows a sleep, as in all simulated runs before 0.3.0.
-cp "$sources/../../compat/untimed/late.drd" runs
+cp "$sources/../../../compat/untimed/late.drd" runs
 explain runs/late.drd
 grep -q "thread 0 has waited up to 70. ms for a mutex" out || wrong "a time that the run does not have is given as exact"
 
