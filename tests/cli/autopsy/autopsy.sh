@@ -1,9 +1,9 @@
 #!/bin/sh
 # drd autopsy on data directories of real clusters, as they are and with damage.
 #   autopsy.sh BUILD SCRATCH
-# autopsy/samples.tar.gz comes from tests/bench/autopsy.sh: n1 to n3 at the end, old1 to old3 early on, and `other` of
+# samples/samples.tar.gz comes from tests/bench/autopsy.sh: n1 to n3 at the end, old1 to old3 early on, and `other` of
 # a second cluster. In etcd-skipped, etcd 3.4.3 skipped a write on n1. In ovsdb-twice, n3 rejoined under a new id.
-# autopsy/kafka_nats.tar.gz has Kafka 4.4.0 without its index files, and the Raft groups of nats-server.
+# samples/kafka_nats.tar.gz has Kafka 4.4.0 without its index files, and the Raft groups of nats-server.
 # long: it runs clusters of real servers
 # needs: jsonschema
 here=$(cd "$(dirname "$0")" && pwd)
