@@ -11,6 +11,7 @@ export DRD_STORE="$scratch/store" DRD_PAGER= DEBUGINFOD_URLS=
 enter_project
 cp -R "$here/java_sleeps/." .
 touch settings.gradle
+mkdir .git # DRD looks for modules from here on, and so does not find the originals in its own checkout.
 cd app
 worker=../core/src/main/java/org/example/core/Worker.java
 jar=$scratch/project/core/build/libs/core.jar
