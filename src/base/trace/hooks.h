@@ -28,6 +28,8 @@
 #define HOOK_WORDS 4096
 #define HOOK_QUEUE 256
 #define HOOK_CALLS 1024
+#define HOOK_LINE 512 /* bytes; a page has whole lines */
+#define HOOK_LINES 256
 #define HOOK_STUB_BYTES 128
 #define HOOK_STUBS_BYTES (HOOK_SITES * HOOK_STUB_BYTES)
 #define HOOK_STUB_SITE (HOOK_STUB_BYTES - 8)    /* A stub ends with the address of its site. */
@@ -80,6 +82,14 @@ struct hook_queued_hit {
     uint64_t site, event, rdi;
 };
 
+/* Memory that the process copies for drd before it stops. */
+struct hook_prefetch {
+    uint64_t count;
+    uint64_t address[HOOK_LINES];
+    bool is_readable[HOOK_LINES];
+    _Alignas(64) uint8_t line[HOOK_LINES][HOOK_LINE];
+};
+
 enum hook_turn { HOOK_PROCESS_RUNS, HOOK_DRD_READS };
 
 /* What the resident engine asks of drd. */
@@ -118,6 +128,7 @@ struct hook_mailbox {
     struct hook_word word[HOOK_WORDS];
     uint64_t known_call[HOOK_CALLS];          /* a set of hook_call_key */
     struct hook_queued_hit queue[HOOK_QUEUE]; /* They count as muted too. */
+    struct hook_prefetch prefetch;
 };
 
 _Static_assert(HOOK_MAILBOX + sizeof(struct hook_mailbox) <= HOOK_LIBRARY_STUBS, "the mailbox fits");

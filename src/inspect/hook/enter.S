@@ -29,4 +29,15 @@ hook_enter:
     popfq
     ret
 
+/* If the source is not readable, the fault's handler continues at hook_copy_end. */
+    .globl hook_copy, hook_copy_move, hook_copy_end
+hook_copy:
+    mov %rdx, %rcx
+hook_copy_move:
+    rep movsb
+hook_copy_end:
+    test %rcx, %rcx
+    sete %al
+    ret
+
     .section .note.GNU-stack, "", @progbits

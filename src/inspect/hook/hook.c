@@ -60,6 +60,10 @@ static uint64_t site_of(uint64_t pc_in_stub)
 static void on_fault(int signo, siginfo_t *info, void *context)
 {
     greg_t *pc = &((ucontext_t *)context)->uc_mcontext.gregs[REG_RIP];
+    if (*pc == (greg_t)hook_copy_move) {
+        *pc = (greg_t)hook_copy_end;
+        return;
+    }
     if (MAILBOX->is_evaluating) /* It read unmapped memory, or called a function that the image lacks. */
         hook_give_up();
 
@@ -111,9 +115,10 @@ static bool start(void)
            handler_prepend(SIGTRAP, on_trap, &STATE->trap_handler);
 }
 
-static void bytes_copy(void *to, const void *from, size_t size)
+static void prefetch_make(struct hook_prefetch *p)
 {
-    __asm__ volatile("rep movsb" : "+D"(to), "+S"(from), "+c"(size) : : "memory");
+    for (uint64_t i = 0; i < p->count; i++)
+        p->is_readable[i] = hook_copy(p->line[i], (const void *)p->address[i], HOOK_LINE);
 }
 
 static void turn_give(void)
@@ -201,6 +206,7 @@ void hook_hit(const struct hook_frame *frame)
         MAILBOX->muted_hits++;
         return;
     }
-    bytes_copy(&MAILBOX->frame, frame, sizeof *frame);
+    hook_copy(&MAILBOX->frame, frame, sizeof *frame);
+    prefetch_make(&MAILBOX->prefetch);
     turn_give();
 }

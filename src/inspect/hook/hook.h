@@ -2,7 +2,14 @@
 #ifndef DRD_HOOK_HOOK_H
 #define DRD_HOOK_HOOK_H
 
+#include <stddef.h>
+
 #include "trace/hooks.h"
+
+/* ---- enter.S ---- */
+
+bool hook_copy(void *to, const void *from, size_t size); /* False: the source is not readable. */
+extern const char hook_copy_move[], hook_copy_end[];
 
 /* ---- hook.c ---- */
 

@@ -18,6 +18,15 @@ struct code_range {
     uint64_t from, to;
 };
 
+/* drd's own list of the lines in the mailbox. */
+struct prefetch {
+    uint64_t address[HOOK_LINES];
+    uint64_t used_at[HOOK_LINES]; /* the stop that read it last */
+    size_t count;
+    size_t made; /* The first so many were copied at the current stop. */
+    uint64_t stops;
+};
+
 struct hooks {
     struct hook_mailbox *mailbox;
     uint64_t program_stubs;
@@ -38,6 +47,8 @@ struct hooks {
     size_t queued, taken; /* hits that precede the stop at which the process waits */
     bool has_ended;       /* That stop is the end, or the event `until`. */
 
+    struct prefetch prefetch;
+
     int heap;       /* of the resident engine, or -1 */
     uint64_t until; /* the last event that the engine needs; 0: all */
 };
@@ -55,6 +66,12 @@ bool stubs_are_built(void);                                        /* Some build
 
 /* tracer_resident.c: where the process counts its events; 0 if that is not found. */
 uint64_t hooks_events_address(const struct tracer *t);
+
+/* ---- tracer_prefetch.c ---- */
+
+/* False: the process has not copied that memory. It will do so at its next stops. */
+bool prefetch_read(struct hooks *h, uint64_t address, void *to, size_t size);
+void prefetch_request(struct hooks *h); /* before the process continues */
 
 /* ---- tracer_hooks.c ---- */
 

@@ -89,7 +89,8 @@ bool tracer_float_registers(struct tracer *t, uint32_t tid, uint8_t out[TRACER_F
 
 size_t tracer_read(struct tracer *t, uint64_t address, void *to, size_t size)
 {
-    const ssize_t got = pread(t->memory, to, size, (off_t)address);
+    const bool is_copied = t->hooks && prefetch_read(t->hooks, address, to, size);
+    const ssize_t got = is_copied ? (ssize_t)size : pread(t->memory, to, size, (off_t)address);
     if (got <= 0)
         return 0;
     if (t->hooks)

@@ -35,7 +35,7 @@ bool hooks_suit(const struct tracer *t)
         if (!r->is_exact && !r->steps && !r->arrivals)
             return false;
     }
-    return !t->process->forked && manifest_by_loader(&t->manifest);
+    return manifest_by_loader(&t->manifest);
 }
 
 void hooks_destroy(struct hooks *h)
@@ -246,6 +246,7 @@ static void hit_take(struct tracer *t)
     struct hooks *h = t->hooks;
     const struct hook_frame *f = &h->frame;
     h->frame = h->mailbox->frame;
+    h->prefetch.made = h->prefetch.count;
     h->pc = h->mailbox->site;
     h->hits += 1 + h->mailbox->muted_hits;
     h->mailbox->muted_hits = 0;
@@ -280,6 +281,7 @@ static bool has_ended(const struct tracer *t)
 static void process_resume(struct tracer *t)
 {
     struct hook_mailbox *m = t->hooks->mailbox;
+    prefetch_request(t->hooks);
     if (t->tasks) {
         ptrace(PTRACE_DETACH, t->pid, 0, 0);
         t->tasks = 0;

@@ -9,6 +9,7 @@
 #include "replay/recorded_file.h"
 #include "replay/stack.h"
 #include "util/alloc.h"
+#include "util/map.h"
 #include "util/text.h"
 
 #define OBJECTS_MOST 4096
@@ -37,22 +38,40 @@ static void object_add(void *context, const char *path, uint64_t base, const str
     *ARRAY_ADD(s->object, s->objects) = (struct stack_object){ .path = xstrdup(path), .file = file, .base = base, .id = *id };
 }
 
-static void head_add(void *context, const char *path, uint64_t base, const struct build_id *id)
+struct head {
+    uint64_t base;
+    struct build_id id;
+};
+
+struct images {
+    struct stack *stack;
+    struct map heads; /* by path: the struct head of a file whose other pieces have not come yet */
+};
+
+/* ld.so maps a library in several pieces. A file in one piece is data, as when Rust reads the symbols for a backtrace. */
+static void piece_see(void *context, const char *path, uint64_t base, const struct build_id *id)
 {
+    struct images *in = context;
+    struct head *head = map_remove(&in->heads, map_text_key(path));
     if (base)
-        object_add(context, path, base, id);
+        map_put(&in->heads, map_text_key(path), xmemdup(&(struct head){ base, *id }, sizeof *head));
+    else if (head)
+        object_add(in->stack, path, head->base, &head->id);
+    free(head);
 }
 
 static bool add_of_process(struct stack *s, uint32_t number, uint64_t until, bool images)
 {
     struct trace_event event;
     struct drd_error ignored = { 0 };
+    struct images later = { .stack = s };
     struct stream *st = stream_open(s->store, number, &ignored);
     bool ok = st && stream_next(st, &event, &ignored) > 0;
     if (ok)
         mapped_at_start(&event, object_add, s);
     while (ok && images && stream_next_wanted(st, &event, NULL, NULL, &ignored) > 0 && event.sequence < until)
-        mapped_later(&event, head_add, s);
+        mapped_later(&event, piece_see, &later);
+    map_free(&later.heads);
     stream_close(st);
     return ok;
 }
