@@ -26,7 +26,7 @@ static size_t nothing_read(void *context, uint64_t address, void *to, size_t siz
 
 static void block_evaluate(const struct probe_block *b, struct reader *r)
 {
-    const struct expr_scope scope = {name_find, NULL};
+    const struct expr_scope scope = {name_find, .context = NULL};
     for (const struct statement *s = b->statement; s && s < b->statement + b->statements; s++) {
         struct value v;
         bool holds;

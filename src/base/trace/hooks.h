@@ -114,6 +114,7 @@ struct resident_start {
 /* Shared memory. The process may be hostile, so drd trusts nothing in it. */
 struct hook_mailbox {
     uint32_t turn;       /* enum hook_turn; a futex */
+    bool waits[2];       /* by the turn that a side waits for: it may be in futex(2) */
     uint64_t muted_hits; /* since drd's last turn */
     uint64_t site;
     struct hook_frame frame;
@@ -132,6 +133,21 @@ struct hook_mailbox {
 };
 
 _Static_assert(HOOK_MAILBOX + sizeof(struct hook_mailbox) <= HOOK_LIBRARY_STUBS, "the mailbox fits");
+
+/* Returns whether the other side has to be woken. On one processor, a wake mostly preempts the waker, which then never
+ * waits. A needless wake would make the two switches a quarter slower. */
+static inline bool hook_turn_give(struct hook_mailbox *m, enum hook_turn to)
+{
+    __atomic_store_n(&m->turn, to, __ATOMIC_SEQ_CST);
+    return __atomic_load_n(&m->waits[to], __ATOMIC_SEQ_CST);
+}
+
+/* Call this with `waits` before a futex(2) waits for the turn, and without afterwards. Returns whether it has come. */
+static inline bool hook_turn_await(struct hook_mailbox *m, enum hook_turn turn, bool waits)
+{
+    __atomic_store_n(&m->waits[turn], waits, __ATOMIC_SEQ_CST);
+    return __atomic_load_n(&m->turn, __ATOMIC_SEQ_CST) == turn;
+}
 
 /* As DWARF numbers them, up to the pc. */
 static inline void hook_registers_export(const struct hook_frame *f, uint64_t site, uint64_t out[17])

@@ -122,7 +122,7 @@ static bool element_read(const struct scan *s, int64_t position, struct value *o
 static int64_t entry_number(const struct scan *s, const struct expr *x, struct value element)
 {
     uint64_t number;
-    return x && expr_number(x, s->reader, &(struct expr_scope){entry_find, &element}, &number) ? (int64_t)number
+    return x && expr_number(x, s->reader, &(struct expr_scope){entry_find, .context = &element}, &number) ? (int64_t)number
                                                                                                : MISSING;
 }
 
@@ -189,7 +189,7 @@ static uint64_t member_digest(const struct scan *s, const struct expr *x, struct
 {
     struct value v;
     struct buffer text = {0};
-    if (!x || !expr_eval(x, s->reader, &(struct expr_scope){entry_find, &element}, &v))
+    if (!x || !expr_eval(x, s->reader, &(struct expr_scope){entry_find, .context = &element}, &v))
         return 0;
     value_text(s->reader, v, MEMBER_ELEMENTS, &text);
     const bool is_problem = !text.length || *text.data == '<';

@@ -75,7 +75,7 @@ static bool name_find(void *reading, struct reader *r, const char *name, struct 
 static bool field_read(struct reading *in, struct reader *r, size_t field, struct value *out)
 {
     const struct watched *w = in->watched;
-    const struct expr_scope scope = {name_find, in};
+    const struct expr_scope scope = {name_find, .context = in};
     bool has_class;
     if (w->guard[field] && expr_truth(w->guard[field], r, &scope, &has_class) && !has_class)
         return false;

@@ -96,7 +96,7 @@ static void entrance_hit(struct survey *s, struct point *p, struct hit *h)
     struct value node;
     if (!p->watched->is_stepped && ++p->idle_calls == CALLS_ENOUGH)
         point_mute(p, h->machine.tracer, true);
-    if (!expr_eval(p->node, h->reader, &(struct expr_scope){hit_find, h}, &node) ||
+    if (!expr_eval(p->node, h->reader, &(struct expr_scope){hit_find, .context = h}, &node) ||
         !value_deref(h->reader, node, &node))
         return;
     struct object *o = object_get(s, p->watched, h, node);
@@ -125,7 +125,7 @@ static bool point_fits(const struct point *p, struct program *program, bool is_a
     for (size_t i = 0; fits && i < p->sites.count; i++) {
         struct hit h = {.reader = r, .program = program, .site = &p->sites.site[i], .is_after = is_after};
         struct value v;
-        fits = expr_eval(p->node, r, &(struct expr_scope){hit_find, &h}, &v) && value_deref(r, v, &v) && v.type;
+        fits = expr_eval(p->node, r, &(struct expr_scope){hit_find, .context = &h}, &v) && value_deref(r, v, &v) && v.type;
         fits = fits && (!i || v.type->size == size) && (!is_after || h.site->can_return);
         size = fits ? v.type->size : 0;
     }

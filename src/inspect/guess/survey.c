@@ -81,7 +81,7 @@ static bool node_find(void *object, struct reader *r, const char *name, struct v
 static bool field_read(struct object *o, struct reader *r, const struct layout_field *f, struct value *out)
 {
     const struct expr *x = o->of->field[f - o->of->is->layout.field];
-    return x && expr_eval(x, r, &(struct expr_scope){node_find, o}, out);
+    return x && expr_eval(x, r, &(struct expr_scope){node_find, .context = o}, out);
 }
 
 static uint64_t value_digest(struct reader *r, const struct layout_field *f, struct value v)

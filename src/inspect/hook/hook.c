@@ -123,10 +123,11 @@ static void prefetch_make(struct hook_prefetch *p)
 
 static void turn_give(void)
 {
-    __atomic_store_n(&MAILBOX->turn, HOOK_DRD_READS, __ATOMIC_RELEASE);
-    hook_kernel_call(SYS_futex, (long)&MAILBOX->turn, FUTEX_WAKE, 1, 0, 0);
-    while (__atomic_load_n(&MAILBOX->turn, __ATOMIC_ACQUIRE) == HOOK_DRD_READS)
+    if (hook_turn_give(MAILBOX, HOOK_DRD_READS))
+        hook_kernel_call(SYS_futex, (long)&MAILBOX->turn, FUTEX_WAKE, 1, 0, 0);
+    while (!hook_turn_await(MAILBOX, HOOK_PROCESS_RUNS, true))
         hook_kernel_call(SYS_futex, (long)&MAILBOX->turn, FUTEX_WAIT, HOOK_DRD_READS, 0, 0);
+    hook_turn_await(MAILBOX, HOOK_PROCESS_RUNS, false);
 }
 
 void hook_drd_call(enum hook_call call, uint64_t a, uint64_t b)

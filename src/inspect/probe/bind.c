@@ -453,6 +453,7 @@ void binding_free(struct binding *b)
     senders_destroy(b->senders);
     call_samples_destroy(b->calls);
     test_writes_destroy(b->test_writes);
+    free(b->entry_words);
     free(b->delivery);
     free(b->abandoned);
     free(b->place);

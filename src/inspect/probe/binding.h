@@ -6,6 +6,7 @@
 #include "probe/nodes.h"
 
 #define STOPS_WITHOUT_PROGRESS 50000 /* after which DRD leaves a process in Rust */
+#define NUMBER_NAMES 32
 
 enum place_kind { PLACE_CODE, PLACE_UNLOCK, PLACE_NEW, PLACE_REUSE, PLACE_CHANGE, PLACE_SEND };
 
@@ -46,6 +47,12 @@ struct binding {
     struct test_writes *test_writes; /* in a process with a finding; else NULL */
     struct delivery *delivery;       /* those that wait for a sample, or for the end of a select */
     size_t deliveries;
+    struct read_words *entry_words; /* for entry_memo.c; may be NULL */
+    struct number_name {
+        const struct type *type; /* NULL: the place is free */
+        uint64_t number;
+        char name[RAFT_NODE_NAME];
+    } number_name[NUMBER_NAMES]; /* what action_name has made of ids and roles */
     struct life *abandoned; /* groups and tests that are no longer checked; an empty group stands for all */
     size_t abandonments;
     uint64_t stops, progress; /* see stop_count */
@@ -56,6 +63,10 @@ bool binding_make(struct nodes *n, struct program *program, struct drd_error *e)
 void binding_free(struct binding *b);
 /* Whether a struct from DWARF is an instance of the file's node type. */
 bool binding_is_node_type(const struct binding *b, const struct type *t);
+
+/* scope.c: where the names of statements come from. The context is a struct action. */
+bool action_scope_find(void *action, struct reader *r, const void *symbol, struct value *out);
+void action_let_set(struct action *a, const struct probe_name *name, struct value v); /* for a `let` under a place */
 
 /* nodes.c */
 void action_init(struct action *a, struct nodes *n, struct hit *h);

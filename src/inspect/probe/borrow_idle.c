@@ -15,21 +15,6 @@
 /* A function that each node enters once, such as its `run`, is no part of a loop. */
 #define REPEATS_LEAST 16
 
-bool read_word_is_unchanged(struct reader *r, const struct hook_word *w)
-{
-    uint64_t value;
-    return reader_word(r, w->address, &value) && (value & w->mask) == w->value;
-}
-
-static bool words_are_unchanged(struct reader *r, const struct read_words *all)
-{
-    for (size_t i = 0; i < all->count; i++) {
-        if (!read_word_is_unchanged(r, &all->word[i]))
-            return false;
-    }
-    return true;
-}
-
 /* ---- calls ----
  * A call with another node must not be skipped: that node may not be watched yet, or may be watched at a place from
  * which it has moved. */
@@ -133,7 +118,7 @@ static bool skips(void *nodes, struct hit *h, bool is_plain)
     if (!was_queued) {
         const bool leaves_loop = h->site && (!is_plain || !is_known_call(idle, h));
         const bool has_run_out = n->now->stops >= STOPS_WITHOUT_PROGRESS;
-        if (leaves_loop || has_run_out || !words_are_unchanged(h->reader, &idle->words)) {
+        if (leaves_loop || has_run_out || !read_words_hold(h->reader, idle->words.word, idle->words.count)) {
             skipping_end(n, h);
             return false;
         }

@@ -38,6 +38,4 @@ struct borrow_idle {
 void borrow_idle_see(struct action *a, const struct bound_place *p);
 void borrow_idle_fini(struct borrow_idle *idle);
 
-bool read_word_is_unchanged(struct reader *r, const struct hook_word *w);
-
 #endif

@@ -33,7 +33,7 @@ static bool is_node(const struct borrows *b, struct type *t)
     struct reader *r = xcalloc(1, sizeof *r);
     struct value node = value_at(t, 0), v;
     r->types = &b->program->types;
-    const bool has_term = expr_eval(term->value[0], r, &(struct expr_scope){node_value_find, &node}, &v);
+    const bool has_term = expr_eval(term->value[0], r, &(struct expr_scope){node_value_find, .context = &node}, &v);
     reader_reset(r);
     free(r);
     return has_term;

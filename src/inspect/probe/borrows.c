@@ -422,7 +422,7 @@ static bool words_prune(struct borrows *b, struct followed *f, struct reader *r)
 
     f->words = 0;
     for (size_t i = 0; i < before; i++) {
-        if (read_word_is_unchanged(r, &f->word[i]))
+        if (read_words_hold(r, &f->word[i], 1))
             f->word[f->words++] = f->word[i];
     }
     b->moves += f->words < before;

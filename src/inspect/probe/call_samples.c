@@ -1,6 +1,5 @@
 #include "probe/call_samples.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 #include "probe/deliveries.h"
@@ -141,25 +140,6 @@ static bool node_read(struct action *a)
     return action_sample(a);
 }
 
-static bool node_read_with_words(struct action *a)
-{
-    struct read_words *own = &a->nodes->now->calls->own, *all = a->hit->reader->words;
-    struct sample_draft *d = a->life->draft;
-    assert(all);
-    own->count = 0;
-    own->is_incomplete = false;
-    a->hit->reader->words = own;
-    const bool is_read = node_read(a);
-    a->hit->reader->words = all;
-
-    read_words_merge(all, own->word, own->count);
-    all->is_incomplete |= own->is_incomplete;
-    free(d->word);
-    d->words = own->is_incomplete ? 0 : own->count;
-    d->word = d->words ? xmemdup(own->word, d->words * sizeof *d->word) : NULL;
-    return is_read;
-}
-
 /* Reports all of a sample, or nothing. */
 static bool sample_take(struct action *a)
 {
@@ -168,7 +148,9 @@ static bool sample_take(struct action *a)
     if (a->nodes->origins)
         a->nodes->origins->entry_bytes = 0;
     draft_sample_begin(a);
-    d->is_readable = node_read_with_words(a);
+    struct read_words *all = read_words_begin(a->hit->reader, &a->nodes->now->calls->own);
+    d->is_readable = node_read(a);
+    read_words_end(a->hit->reader, all, &d->words);
     if (d->is_readable)
         return true;
     draft_withdraw(a->nodes, a->life, &d->latest);
@@ -274,16 +256,6 @@ static void waiting_report(struct action *a)
     a->is_at_call = true;
 }
 
-static bool have_words_changed(const struct hook_word *word, size_t count, struct reader *r)
-{
-    for (const struct hook_word *w = word; w < word + count; w++) {
-        uint64_t now;
-        if (!reader_word(r, w->address, &now) || (now & w->mask) != w->value)
-            return true;
-    }
-    return false;
-}
-
 /* Whether a further sample of the node needs the memory only to see if it has changed. */
 static bool is_steady(const struct nodes *n, const struct life *l)
 {
@@ -294,20 +266,9 @@ static bool is_steady(const struct nodes *n, const struct life *l)
 /* A step of a test changes one node of up to seven, and the others need no sample. */
 static bool sample_skip(struct action *a)
 {
-    struct reader *r = a->hit->reader;
-    struct read_words *all = r->words;
-    const struct sample_draft *d = a->life->draft;
     if (tracer_hit_was_queued(a->hit->machine.tracer))
         return true;
-    if (!d->words || r->is_uncached || !is_steady(a->nodes, a->life))
-        return false;
-
-    r->words = NULL;
-    const bool has_changed = have_words_changed(d->word, d->words, r);
-    r->words = all;
-    if (!has_changed)
-        read_words_merge(all, d->word, d->words);
-    return !has_changed;
+    return is_steady(a->nodes, a->life) && kept_words_reuse(&a->life->draft->words, a->hit->reader);
 }
 
 /* A file may not know where a node ends. Its memory then shows that a new node has taken its place. */
@@ -491,8 +452,8 @@ void call_samples_at_step(struct nodes *n, const struct hit *at)
         lives_sample(n, &h, LIBC_WAITS);
         return;
     }
-    /* A forked process has no hooks that could have compared the words. */
-    if (c->are_words_of_step && !h.reader->is_uncached && !have_words_changed(c->words.word, c->words.count, h.reader))
+    /* A replay under ptrace has no hooks that could have compared the words. */
+    if (c->are_words_of_step && !h.reader->is_uncached && read_words_hold(h.reader, c->words.word, c->words.count))
         return;
     tracer_queue_allow(h.machine.tracer, at->site->address);
     stop_sample(n, &h, LIBC_WAITS);

@@ -81,7 +81,7 @@ void draft_withdraw(struct nodes *n, struct life *l, struct life_mark *mark)
             n->fact[i].length = 0;
     }
 
-    l->draft->words = 0;
+    l->draft->words.count = 0;
     const struct life now = *l;
     *l = mark->life;
     l->peer = now.peer;
@@ -113,6 +113,7 @@ void draft_destroy(struct sample_draft *d)
         return;
     draft_settle(d);
     mark_clear(&d->latest);
-    free(d->word);
+    free(d->words.word);
+    entry_memo_destroy(d->entries);
     free(d);
 }

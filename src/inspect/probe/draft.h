@@ -6,7 +6,8 @@
 #ifndef DRD_PROBE_DRAFT_H
 #define DRD_PROBE_DRAFT_H
 
-#include "probe/nodes.h"
+#include "probe/entry_memo.h"
+#include "values/read_words.h"
 
 /* A life as it was before some samples. */
 struct life_mark {
@@ -27,8 +28,8 @@ struct sample_draft {
     bool is_readable; /* at its latest sample */
     size_t failures;  /* unreadable samples in a row, at sends */
     struct drd_error failure;
-    struct hook_word *word; /* all that its latest sample has read */
-    size_t words;           /* 0: they are not known, or that sample was withdrawn */
+    struct kept_words words;    /* of its latest sample, unless that was withdrawn */
+    struct entry_memo *entries; /* may be NULL */
 };
 
 /* Whether the life's next facts could still be withdrawn. */

@@ -68,14 +68,15 @@ static bool message_parse(struct statement *s, const char **at, struct drd_error
            error_set(e, DRD_EXIT_USAGE, "a message needs peer= and term=");
 }
 
-static bool values_parse(struct statement *s, const char **at, struct drd_error *e)
+static bool values_parse(struct probe_file *f, struct statement *s, const char **at, struct drd_error *e)
 {
     if (s->word == WORD_send || s->word == WORD_receive)
         return message_parse(s, at, e);
     const bool has_kind = s->word == WORD_decides || s->word == WORD_watch;
     if (has_kind && choice_take(at, decisions, sizeof decisions / sizeof *decisions, "decision", e) < 0)
         return false;
-    if (s->word == WORD_let && (!*(s->name = expr_name_take(at)) || !expr_word(at, "=")))
+    s->name = s->word == WORD_let ? probe_name_take(f, at) : NULL;
+    if (s->name && (!*s->name->text || !expr_word(at, "=")))
         return error_set(e, DRD_EXIT_USAGE, "expected let NAME = VALUE");
     for (bool has_more = has_values(*at); has_more && s->values < PARTS; has_more = expr_word(at, ",")) {
         if (!(s->value[s->values++] = expr_parse(at, e)))
@@ -86,7 +87,7 @@ static bool values_parse(struct statement *s, const char **at, struct drd_error 
                      words[s->word].most);
 }
 
-static bool statement_parse(struct statement *s, const char *at, bool is_in_node, struct drd_error *e)
+static bool statement_parse(struct probe_file *f, struct statement *s, const char *at, bool is_in_node, struct drd_error *e)
 {
     const char *names[WORDS];
     for (size_t i = 0; i < WORDS; i++)
@@ -97,13 +98,13 @@ static bool statement_parse(struct statement *s, const char *at, bool is_in_node
     s->word = (enum probe_word)word;
     if (is_in_node ? !words[word].in_node : !words[word].in_place)
         return error_set(e, DRD_EXIT_USAGE, "%s belongs under %s", names[word], is_in_node ? "a place" : "`node`");
-    if (!values_parse(s, &at, e))
+    if (!values_parse(f, s, &at, e))
         return false;
     if (expr_word(&at, "for")) {
-        s->element = expr_name_take(&at);
+        s->element = probe_name_take(f, &at);
         if (expr_word(&at, ",")) {
             s->key = s->element;
-            s->element = expr_name_take(&at);
+            s->element = probe_name_take(f, &at);
         }
         if (!expr_word(&at, "in"))
             return error_set(e, DRD_EXIT_USAGE, "expected for NAME in LIST");
@@ -294,7 +295,7 @@ static bool lines_parse(struct probe_file *f, char *text, struct drd_error *e)
         } else if (indent && block) {
             struct statement *s = ARRAY_ADD(block->statement, block->statements);
             *s = (struct statement){.line = number};
-            is_read = statement_parse(s, line + indent, block == &f->node, e);
+            is_read = statement_parse(f, s, line + indent, block == &f->node, e);
         } else if (*line) {
             is_in_faults = false;
             is_in_lowers = text_starts(line, "lowers");
@@ -303,6 +304,7 @@ static bool lines_parse(struct probe_file *f, char *text, struct drd_error *e)
         if (!is_read)
             return error_wrap(e, "%s:%u", f->name, number);
     }
+    probe_file_link(f);
     const bool has_term = block_find(&f->node, WORD_term) || block_find(&f->node, WORD_highest_term);
     const bool needs_no_node = (f->states || f->settings || f->known_breaks) && !f->node_name && !f->places;
     const bool finds_node = f->places || !f->node_type;
@@ -323,15 +325,6 @@ struct probe_file *probe_file_parse(const char *name, const char *text, struct d
     if (is_read)
         return f;
     probe_file_free(f);
-    return NULL;
-}
-
-const struct statement *block_find(const struct probe_block *b, enum probe_word word)
-{
-    for (size_t i = 0; i < b->statements; i++) {
-        if (b->statement[i].word == word)
-            return &b->statement[i];
-    }
     return NULL;
 }
 
@@ -378,9 +371,6 @@ static void block_fini(struct probe_block *b)
             expr_free(s->value[k]);
         expr_free(s->list);
         expr_free(s->condition);
-        free(s->name);
-        free(s->key);
-        free(s->element);
     }
     for (size_t i = 0; i < b->forms; i++)
         free(b->form[i]);
@@ -394,6 +384,7 @@ void probe_file_free(struct probe_file *f)
     if (!f || f->is_shipped)
         return;
     state_sections_free(f->state, f->states);
+    probe_names_free(f);
     block_fini(&f->node);
     for (size_t i = 0; i < f->places; i++)
         block_fini(&f->place[i]);

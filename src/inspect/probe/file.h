@@ -88,15 +88,24 @@ struct probe_message_kind {
     bool is_pre_vote, is_heartbeat;
 };
 
+/* A file has one of these for each name in its statements, so their addresses can be compared. */
+struct probe_name {
+    char *text;
+    uint64_t key; /* map_text_key */
+    bool is_node;
+    const struct statement *definition; /* its first `let` under `node`; may be NULL */
+};
+
 struct statement {
     enum probe_word word;
     unsigned line;
     struct expr *value[PARTS];
     size_t values;
-    char *name;                               /* let */
+    const struct probe_name *name;            /* let */
     const struct probe_message_kind *message; /* send, receive */
-    char *key, *element;                      /* for KEY, ELEMENT in LIST; `key` may be NULL */
+    const struct probe_name *key, *element;   /* for KEY, ELEMENT in LIST; `key` may be NULL */
     struct expr *list, *condition;
+    const struct statement *next_alike; /* of its block, with the same word; may be NULL */
 };
 
 struct probe_block {
@@ -107,6 +116,7 @@ struct probe_block {
     char *caller; /* in CALLER; may be NULL */
     struct statement *statement;
     size_t statements;
+    const struct statement *first[WORDS]; /* with each word; may be NULL */
 };
 
 /* A line under `faults`. */
@@ -147,6 +157,8 @@ struct probe_file {
     char **package;
     size_t packages;
     char *node_name, *node_type; /* Without a type, the node is a global variable. */
+    struct map names;                                    /* struct probe_name by its key */
+    const struct probe_name *entry_element, *entry_index; /* `e` and `i` */
     struct probe_block node;
     struct probe_block *place;
     size_t places;
@@ -162,7 +174,18 @@ struct probe_file {
 
 struct probe_file *probe_file_parse(const char *name, const char *text, struct drd_error *e);
 void probe_file_free(struct probe_file *f); /* accepts NULL */
-const struct statement *block_find(const struct probe_block *b, enum probe_word word);
+
+static inline const struct statement *block_find(const struct probe_block *b, enum probe_word word)
+{
+    return b->first[word];
+}
+
+/* file_names.c */
+const struct probe_name *probe_name_find(const struct probe_file *f, const char *text); /* NULL: the file lacks it */
+const struct probe_name *probe_name_take(struct probe_file *f, const char **text);      /* like expr_name_take */
+/* After the last line: binds each name, and links the statements of each word. */
+void probe_file_link(struct probe_file *f);
+void probe_names_free(struct probe_file *f);
 
 bool block_is_plain_step(const struct probe_block *b); /* It reads no memory, so the replay may skip its stop. */
 

@@ -7,7 +7,6 @@
 #include "probe/released.h"
 #include "probe/statements.h"
 
-#define SHORT_LOG 64 /* entries: each sample reads all of them */
 #define TAIL_MOST 16 /* uncommitted entries that each sample of a longer log reads again */
 
 static bool element_find(struct action *a, const struct indexed_log *log, uint64_t index, struct value *element)

@@ -5,6 +5,8 @@
 
 #include "probe/nodes.h"
 
+#define SHORT_LOG 64 /* entries: each sample reads all of them */
+
 struct indexed_log {
     struct value list; /* without a type if the file gives a count */
     uint64_t first, count;

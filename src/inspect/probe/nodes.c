@@ -77,64 +77,6 @@ void nodes_give_up_test(struct nodes *n, const struct life *scope, bool is_rest,
     give_up_add(n, scope->process->number, scope->test.unit, reason);
 }
 
-static uint64_t let_key(const struct action *a, const char *name)
-{
-    return map_text_key(name) + (a->keeper ? a->keeper : a->hit->task);
-}
-
-/* A `let` under `node` names an expression, which may use the names above it. */
-static const struct statement *definition_find(const struct action *a, const char *name)
-{
-    const struct probe_block *node = &a->file->node;
-    for (const struct statement *s = node->statement; s < node->statement + node->statements && s != a->defining; s++) {
-        if (s->word == WORD_let && text_is(s->name, name))
-            return s;
-    }
-    return NULL;
-}
-
-/* Samples at calls are made only for C and C++, and have no site. */
-static bool is_in_c(const struct action *a)
-{
-    const struct hit *h = a->hit;
-    return a->nodes->now->calls || (!h->program->go && h->site && h->site->object && !dwarf_site_is_rust(h->site));
-}
-
-static bool name_find(void *context, struct reader *r, const char *name, struct value *out)
-{
-    struct action *a = context;
-    for (size_t i = a->locals; i-- > 0;) {
-        if (text_is(a->local[i].name, name)) {
-            *out = a->local[i].value;
-            return true;
-        }
-    }
-    const bool is_node = a->life && a->node_type && text_is(a->file->node_name, name);
-    if (is_node) {
-        *out = value_number(r, a->node_type, a->life->address);
-        return true;
-    }
-    if (a->life && a->life->type && text_is(a->file->node_name, name)) {
-        *out = value_at(a->life->type, a->life->address);
-        return true;
-    }
-    const struct statement *definition = definition_find(a, name), *outer = a->defining;
-    if (definition) {
-        a->defining = definition;
-        const bool is_read = expr_eval(definition->value[0], r, &a->scope, out);
-        a->defining = outer;
-        return is_read;
-    }
-    if (hit_find(a->hit, r, name, out))
-        return true;
-    const struct kept_value *k = map_get(&a->nodes->now->lets, let_key(a, name));
-    if (k)
-        *out = (struct value){k->type, .bytes = k->bytes};
-    if (r->problem != PROBLEM_NAME)
-        return false;
-    return k || (is_in_c(a) && dwarf_static_find(a->hit->program, name, a->file->node_name, out));
-}
-
 /* The value of `&x` is a number that is not in memory. */
 static bool identity(struct action *a, const struct expr *x, uint64_t *address)
 {
@@ -191,7 +133,6 @@ static bool copy_execute(struct action *a, const struct statement *s)
 static bool execute(struct action *a, const struct statement *s, void *context)
 {
     struct reader *r = a->hit->reader;
-    struct map *lets = &a->nodes->now->lets;
     struct value v;
     uint64_t number = 0;
     switch (s->word) {
@@ -206,9 +147,7 @@ static bool execute(struct action *a, const struct statement *s, void *context)
     case WORD_let:
         if (!expr_eval(s->value[0], r, &a->scope, &v))
             return !a->life && r->read && r->problem == PROBLEM_NAME; /* It needs the node, and the hit has none. */
-        if (!map_get(lets, let_key(a, s->name)))
-            map_put(lets, let_key(a, s->name), xcalloc(1, sizeof(struct kept_value)));
-        kept_value_set(map_get(lets, let_key(a, s->name)), r, v);
+        action_let_set(a, s->name, v);
         return true;
     case WORD_read:
     case WORD_write:
@@ -341,7 +280,8 @@ bool place_execute(struct action *a, const struct bound_place *p)
 void action_init(struct action *a, struct nodes *n, struct hit *h)
 {
     const struct binding *b = n->now;
-    *a = (struct action){n, b->file, b->node_type, b->mode, h, .scope = {name_find, a}, .disabled = b->disabled};
+    *a = (struct action){n, b->file, b->node_type, b->mode, h, .disabled = b->disabled};
+    a->scope = (struct expr_scope){.context = a, .find_bound = action_scope_find};
 }
 
 bool misfit_set(struct drd_error *e, const struct probe_file *file, unsigned line, const char *format, ...)

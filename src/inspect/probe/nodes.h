@@ -190,7 +190,7 @@ struct action {
     bool is_aside;         /* The node is sampled at another node's hit. */
     struct life *replaced; /* The hit belongs to this life, which was taken to have ended. */
     struct local {
-        const char *name;
+        const struct probe_name *name;
         struct value value;
     } local[8];
     size_t locals;
@@ -219,7 +219,7 @@ bool action_token(struct action *a, const struct expr *x, uint64_t *token, bool 
 bool action_report(struct action *a, const struct statement *s, void *context);
 /* read, write and done. `open` maps the address that identifies a request to its struct open_request. */
 bool action_request(struct action *a, const struct statement *s, struct map *open);
-void action_local(struct action *a, const char *name, struct value v);
+void action_local(struct action *a, const struct probe_name *name, struct value v); /* scope.c; accepts no name */
 
 /* made_up.c: after a sample with a guessed file. Ends the checks of a test that sets a state which Raft did not make.
  */

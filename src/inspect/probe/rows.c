@@ -105,7 +105,7 @@ bool print_probe_check(struct program *program, const struct print_probe *p, con
         struct hit h = {.reader = r, .program = program, .site = &sites->site[i], .is_after = p->is_after};
         struct value v;
         bool holds;
-        const struct expr_scope scope = {hit_find, &h};
+        const struct expr_scope scope = {hit_find, .context = &h};
         if (x == p->condition ? expr_truth(x, r, &scope, &holds) : expr_eval(x, r, &scope, &v)) {
             is_right = true;
             continue;
@@ -190,7 +190,7 @@ static struct cell cell_read(const struct print_column *column, struct hit *h)
     struct value v;
     char problem[MESSAGE];
     const char *bytes;
-    if (!expr_eval(column->expr, h->reader, &(struct expr_scope){hit_find, h}, &v)) {
+    if (!expr_eval(column->expr, h->reader, &(struct expr_scope){hit_find, .context = h}, &v)) {
         problem_text(h->reader, problem, sizeof problem);
         return (struct cell){CELL_PROBLEM, .text = xasprintf("<%s>", problem)};
     }
@@ -219,7 +219,7 @@ static struct cell cell_read(const struct print_column *column, struct hit *h)
 static bool is_wanted(const struct print_probe *p, struct hit *h)
 {
     bool truth = true;
-    if (p->condition && !expr_truth(p->condition, h->reader, &(struct expr_scope){hit_find, h}, &truth))
+    if (p->condition && !expr_truth(p->condition, h->reader, &(struct expr_scope){hit_find, .context = h}, &truth))
         return h->reader->problem == PROBLEM_OPTIMIZED;
     return truth;
 }

@@ -144,8 +144,8 @@ static bool offer_execute(struct action *a, const struct bound_place *p, struct 
             return true;
     }
     a->locals = 0;
-    action_local(a, SENDS_CHANNEL, value_number(r, &type_uint, offer.channel));
-    action_local(a, value->name, value_at(value->type, offer.element));
+    action_local(a, probe_name_find(a->file, SENDS_CHANNEL), value_number(r, &type_uint, offer.channel));
+    action_local(a, probe_name_find(a->file, value->name), value_at(value->type, offer.element));
     return statements_execute(a, p->block);
 }
 

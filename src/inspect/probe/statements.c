@@ -28,12 +28,6 @@
     "the content of entries: the debug information does not describe its type; name the type with `as`, or build "     \
     "with clang's -fstandalone-debug"
 
-void action_local(struct action *a, const char *name, struct value v)
-{
-    if (a->locals < sizeof a->local / sizeof *a->local)
-        a->local[a->locals++] = (struct local){name, v};
-}
-
 bool action_number(struct action *a, const struct expr *x, uint64_t *out)
 {
     *out = 0;
@@ -77,7 +71,7 @@ static bool loop(struct action *a, const struct statement *s, statement_fn fn, v
             p = pair ? pair[i] : (struct value_pair){value_at(list.type->key, 0), value_at(list.type->element, 0)};
         else if (!value_element(r, list, (int64_t)i, &p.element))
             return false;
-        action_local(a, s->key ? s->key : "", p.key);
+        action_local(a, s->key, p.key);
         action_local(a, s->element, p.element);
         const bool is_done = once(a, s, fn, context);
         a->locals = outer;
@@ -102,22 +96,18 @@ bool statement_each(struct action *a, const struct statement *s, statement_fn fn
 
 bool node_each(struct action *a, enum probe_word word, statement_fn fn, void *context)
 {
-    for (size_t i = 0; i < a->file->node.statements; i++) {
-        const struct statement *s = &a->file->node.statement[i];
-        if (s->word == word && !statement_each(a, s, fn, context))
+    for (const struct statement *s = block_find(&a->file->node, word); s; s = s->next_alike) {
+        if (!statement_each(a, s, fn, context))
             return false;
     }
     return true;
 }
 
 /* `is_known` is cleared if the text says nothing about the value. */
-static bool text_read(struct action *a, const struct expr *x, const char **text, size_t *length, bool *is_known)
+static bool text_read(struct reader *r, struct value v, const char **text, size_t *length, bool *is_known)
 {
-    struct reader *r = a->hit->reader;
     struct buffer printed = {0};
-    struct value v, held;
-    if (!expr_eval(x, r, &a->scope, &v))
-        return false;
+    struct value held;
     v = rust_name_of(r, v);
     if (v.type && v.type->kind == TYPE_INTERFACE && value_deref(r, v, &held))
         v = held;
@@ -144,7 +134,8 @@ static bool text_read(struct action *a, const struct expr *x, const char **text,
 
 static bool content_read(struct action *a, const struct expr *x, const char **text, size_t *length)
 {
-    return text_read(a, x, text, length, &(bool){true});
+    struct value v;
+    return expr_eval(x, a->hit->reader, &a->scope, &v) && text_read(a->hit->reader, v, text, length, &(bool){true});
 }
 
 bool action_token(struct action *a, const struct expr *x, uint64_t *token, bool *is_text)
@@ -179,13 +170,36 @@ void probe_id_name(const char *text, size_t length, char out[RAFT_NODE_NAME])
         *at = '_';
 }
 
-bool action_name(struct action *a, const struct expr *x, char out[RAFT_NODE_NAME])
+static bool name_make(struct reader *r, struct value v, char out[RAFT_NODE_NAME])
 {
     const char *text;
     size_t length;
-    if (!content_read(a, x, &text, &length))
+    if (!text_read(r, v, &text, &length, &(bool){true}))
         return false;
     probe_id_name(text, length, out);
+    return true;
+}
+
+/* Each sample names the same few ids and roles. */
+bool action_name(struct action *a, const struct expr *x, char out[RAFT_NODE_NAME])
+{
+    struct reader *r = a->hit->reader;
+    struct value v;
+    uint64_t number;
+    if (!expr_eval(x, r, &a->scope, &v))
+        return false;
+    const bool may_keep = r->read && !r->is_uncached && value_is_plain(v);
+    if (!may_keep || !value_integer(r, v, &number, &(bool){false}))
+        return name_make(r, v, out);
+
+    struct number_name *known = &a->nodes->now->number_name[(number + 7 * v.type->serial) % NUMBER_NAMES];
+    if (known->type != v.type || known->number != number) {
+        if (!name_make(r, v, known->name))
+            return false;
+        known->type = v.type;
+        known->number = number;
+    }
+    memcpy(out, known->name, RAFT_NODE_NAME);
     return true;
 }
 
@@ -348,22 +362,26 @@ void action_snapshot(struct action *a, uint64_t index, uint64_t term)
 }
 
 /* A struct in an interface arrives as a map if it was sent as JSON, and would differ from the leader's. */
-static bool is_decoded_json(struct action *a, const struct expr *x)
+static bool is_decoded_json(struct reader *r, struct value v)
 {
-    struct value v;
-    if (!expr_eval(x, a->hit->reader, &a->scope, &v) || !v.type || v.type->kind != TYPE_INTERFACE)
+    if (!v.type || v.type->kind != TYPE_INTERFACE)
         return false;
-    return value_deref(a->hit->reader, v, &v) && v.type && text_is(v.type->name, "map[string]interface {}");
+    return value_deref(r, v, &v) && v.type && text_is(v.type->name, "map[string]interface {}");
 }
 
 bool action_content_read(struct action *a, const struct expr *x, bool is_membership, struct raft_entry *e)
 {
     const char *text;
     size_t length;
-    if (!x || is_decoded_json(a, x)) /* A witness keeps only the index and the term. */
+    struct value v;
+    if (!x) /* A witness keeps only the index and the term. */
+        return true;
+    if (!expr_eval(x, a->hit->reader, &a->scope, &v))
+        return false;
+    if (is_decoded_json(a->hit->reader, v))
         return true;
     bool is_known = true;
-    if (!text_read(a, x, &text, &length, &is_known))
+    if (!text_read(a->hit->reader, v, &text, &length, &is_known))
         return false;
     if (!is_known && !is_membership) { /* The same text for all commands would make them seem compared. */
         nodes_note(a->nodes, UNKNOWN_CONTENT);
@@ -414,14 +432,20 @@ static bool handed_keep(struct action *a, const struct statement *s)
     return true;
 }
 
-bool action_entry_read(struct action *a, struct value element, uint64_t index, struct raft_entry *e)
+static bool entry_evaluate(struct action *a, struct value element, uint64_t index, struct raft_entry *e)
 {
     const size_t outer = a->locals;
     *e = (struct raft_entry){0};
-    action_local(a, "e", element);
-    action_local(a, "i", value_number(a->hit->reader, &type_int, index));
+    action_local(a, a->file->entry_element, element);
+    action_local(a, a->file->entry_index, value_number(a->hit->reader, &type_int, index));
     const bool is_read = node_each(a, WORD_entry, entry_fill, e);
     a->locals = outer;
+    return is_read;
+}
+
+bool action_entry_read(struct action *a, struct value element, uint64_t index, struct raft_entry *e)
+{
+    const bool is_read = entry_memo_read(a, entry_evaluate, element, index, e);
     const struct raft_entry *handed = map_get(&a->nodes->now->handed, handed_key(a->life, e->index));
     if (handed) {
         const uint64_t term = e->term ?: handed->term; /* The node votes and matches by the term that it keeps. */

@@ -91,7 +91,16 @@ void *memmove(void *to, const void *from, size_t size)
 void *(memset)(void *to, int byte, size_t size)
 {
     void *at = to;
-    __asm__ volatile("rep stosb" : "+D"(at), "+c"(size) : "a"(byte) : "memory");
+    if (size >= SHORT) {
+        __asm__ volatile("rep stosb" : "+D"(at), "+c"(size) : "a"(byte) : "memory");
+        return to;
+    }
+
+    size_t done = 0;
+    for (; done + sizeof(__m128i) <= size; done += sizeof(__m128i))
+        _mm_storeu_si128((void *)((char *)to + done), _mm_set1_epi8((char)byte));
+    for (; done < size; done++)
+        ((char *)to)[done] = (char)byte;
     return to;
 }
 

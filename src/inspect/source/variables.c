@@ -51,7 +51,7 @@ static bool has_plain_indexes(struct scope *s, const char *operand)
         const char *text = ++at;
         struct expr *x = expr_parse(&text, NULL);
         uint64_t index = 0;
-        const bool is_number = x && expr_number(x, s->hit.reader, &(struct expr_scope){scope_find, s}, &index);
+        const bool is_number = x && expr_number(x, s->hit.reader, &(struct expr_scope){scope_find, .context = s}, &index);
         expr_free(x);
         if (is_number && (int64_t)index < 0)
             return false;
@@ -67,7 +67,7 @@ static bool operand_read(struct scope *s, const struct line_operand *operand, st
     s->is_set = operand->is_set && !s->hit.program->go; /* Go clears its variables. */
     text_copy(operand->text, out->name, sizeof out->name);
     const bool is_read = x && !*text && has_plain_indexes(s, operand->text) &&
-                         expr_eval(x, s->hit.reader, &(struct expr_scope){scope_find, s}, v) &&
+                         expr_eval(x, s->hit.reader, &(struct expr_scope){scope_find, .context = s}, v) &&
                          brief_write(s->hit.reader, *v, out);
     expr_free(x);
     return is_read;

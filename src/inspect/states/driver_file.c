@@ -129,12 +129,12 @@ static bool name_find(void *context, struct reader *r, const char *name, struct 
 
 static bool evaluate(struct scope *s, const struct expr *x, struct value *out)
 {
-    return expr_eval(x, &s->cursor->reader, &(struct expr_scope){name_find, s}, out);
+    return expr_eval(x, &s->cursor->reader, &(struct expr_scope){name_find, .context = s}, out);
 }
 
 static bool number_evaluate(struct scope *s, const struct expr *x, uint64_t *number)
 {
-    return expr_number(x, &s->cursor->reader, &(struct expr_scope){name_find, s}, number);
+    return expr_number(x, &s->cursor->reader, &(struct expr_scope){name_find, .context = s}, number);
 }
 
 /* Appends its bytes if it is text, and else what would be printed. Accepts NULL. */
@@ -253,7 +253,7 @@ static bool entries_read(struct scope *s, const struct state_place *p, struct ap
         bool holds = true;
         if (p->list && !value_element(reader, list, (int64_t)i, &s->value))
             return false;
-        if (p->condition && !expr_truth(p->condition, reader, &(struct expr_scope){name_find, s}, &holds))
+        if (p->condition && !expr_truth(p->condition, reader, &(struct expr_scope){name_find, .context = s}, &holds))
             return false;
         const bool is_read = !holds || ((!p->index || number_evaluate(s, p->index, &read.index)) &&
                                         text_evaluate(s, p->content, &content));

@@ -287,16 +287,16 @@ static void process_resume(struct tracer *t)
         t->tasks = 0;
         return;
     }
-    __atomic_store_n(&m->turn, HOOK_PROCESS_RUNS, __ATOMIC_RELEASE);
-    syscall(SYS_futex, &m->turn, FUTEX_WAKE, 1, NULL, NULL, 0);
+    if (hook_turn_give(m, HOOK_PROCESS_RUNS))
+        syscall(SYS_futex, &m->turn, FUTEX_WAKE, 1, NULL, NULL, 0);
 }
 
 static bool hit_await(struct hook_mailbox *m)
 {
     const struct timespec timeout = {.tv_nsec = LOOK_FOR_END};
-    if (__atomic_load_n(&m->turn, __ATOMIC_ACQUIRE) == HOOK_PROCESS_RUNS)
+    if (!hook_turn_await(m, HOOK_DRD_READS, true))
         syscall(SYS_futex, &m->turn, FUTEX_WAIT, HOOK_PROCESS_RUNS, &timeout, NULL, 0);
-    return __atomic_load_n(&m->turn, __ATOMIC_ACQUIRE) != HOOK_PROCESS_RUNS;
+    return hook_turn_await(m, HOOK_DRD_READS, false);
 }
 
 /* A process that was killed while it computed never ends by itself. */

@@ -1,345 +1,17 @@
-#include "values/expr.h"
-
-#include <ctype.h>
-#include <errno.h>
+/* Evaluates expressions. */
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/alloc.h"
 #include "util/search.h"
-
-#define NODES_MOST 256 /* of one expression, which bounds the recursion too */
-
-enum op {
-    OP_NUMBER,
-    OP_NIL,
-    OP_FLOAT,
-    OP_STRING,
-    OP_NAME,
-    OP_FIELD,
-    OP_INDEX,
-    OP_SLICE,
-    OP_NEGATE,
-    OP_NOT,
-    OP_DEREF,
-    OP_ADDRESS,
-    OP_LEN,
-    OP_TYPE,
-    OP_LOCKED,
-    OP_AS,
-    OP_JOIN,
-    OP_CHOOSE,
-    OP_EITHER,
-    OP_OR,
-    OP_AND,
-    OP_EQUAL,
-    OP_UNEQUAL,
-    OP_AT_MOST,
-    OP_AT_LEAST,
-    OP_LESS,
-    OP_MORE,
-    OP_ADD,
-    OP_SUBTRACT,
-    OP_MULTIPLY,
-    OP_DIVIDE,
-    OP_REMAINDER,
-    OP_MASK,
-    OP_LEFT,
-    OP_RIGHT,
-    OP_MIN,
-    OP_MAX,
-};
-
-struct expr {
-    enum op op;
-    uint64_t number;
-    char *text;
-    struct expr *operand[3];
-};
-
-/* Longer spellings stand before their beginnings. */
-static const struct binary {
-    const char *text;
-    enum op op;
-    int rank;
-} binaries[] = {
-    {"||", OP_OR, 2},       {"or", OP_OR, 2},      {"&&", OP_AND, 3},      {"and", OP_AND, 3},  {"|", OP_EITHER, 1},
-    {"==", OP_EQUAL, 4},    {"!=", OP_UNEQUAL, 4}, {"<<", OP_LEFT, 6},     {">>", OP_RIGHT, 6}, {"<=", OP_AT_MOST, 4},
-    {">=", OP_AT_LEAST, 4}, {"<", OP_LESS, 4},     {">", OP_MORE, 4},      {"+", OP_ADD, 5},    {"-", OP_SUBTRACT, 5},
-    {"*", OP_MULTIPLY, 6},  {"/", OP_DIVIDE, 6},   {"%", OP_REMAINDER, 6}, {"&", OP_MASK, 6},
-};
-
-/* ---- parsing ---- */
-
-/* After an error the parser returns NULL for every further part. */
-struct parser {
-    const char *at;
-    const char *expected; /* NULL: no error */
-    const char *error_at;
-    unsigned nodes;
-};
-
-static const char no_call[] =
-    "an expression cannot call the program; its functions are as, join, len, min, max, type and locked";
-
-static struct expr *parse_whole(struct parser *p);
-
-size_t expr_name_length(const char *text)
-{
-    size_t n = 0;
-    while (isalpha((unsigned char)text[n]) || text[n] == '_' || (n && isdigit((unsigned char)text[n])))
-        n++;
-    return n;
-}
-
-bool expr_word(const char **text, const char *word)
-{
-    const char *at = *text;
-    while (*at == ' ' || *at == '\t')
-        at++;
-    if (*at != *word) /* Each operand is tried against every operator. */
-        return false;
-
-    const size_t length = strlen(word);
-    if (strncmp(at, word, length) != 0 || (expr_name_length(word) && expr_name_length(at) != length))
-        return false;
-    *text = at + length + strspn(at + length, " \t");
-    return true;
-}
-
-char *expr_name_take(const char **text)
-{
-    char *name = xstrndup(*text, expr_name_length(*text));
-    expr_word(text, name);
-    return name;
-}
-
-static bool accept(struct parser *p, const char *word)
-{
-    return !p->expected && expr_word(&p->at, word);
-}
-
-static struct expr *fail(struct parser *p, const char *expected)
-{
-    if (!p->expected) {
-        p->expected = expected;
-        p->error_at = p->at;
-    }
-    return NULL;
-}
-
-static void expect(struct parser *p, const char *word)
-{
-    if (!accept(p, word))
-        fail(p, word);
-}
-
-static struct expr *node(struct parser *p, enum op op, struct expr *first)
-{
-    struct expr *x = xcalloc(1, sizeof *x);
-    x->op = op;
-    x->operand[0] = first;
-    if (++p->nodes > NODES_MOST)
-        fail(p, "a shorter expression");
-    return x;
-}
-
-static struct expr *parse_string(struct parser *p)
-{
-    struct expr *x = node(p, OP_STRING, NULL);
-    x->text = xcalloc(strlen(p->at), 1);
-    for (p->at++; *p->at && *p->at != '"'; p->at++) {
-        p->at += *p->at == '\\' && p->at[1];
-        x->text[x->number++] = *p->at;
-    }
-    expect(p, "\"");
-    return x;
-}
-
-static struct expr *parse_call(struct parser *p, char *name)
-{
-    static const struct binary functions[] = {{"as", OP_AS, 0},        {"join", OP_JOIN, 0}, {"len", OP_LEN, 0},
-                                              {"min", OP_MIN, 0},      {"max", OP_MAX, 0},   {"type", OP_TYPE, 0},
-                                              {"locked", OP_LOCKED, 0}};
-    const struct binary *f = functions, *end = functions + sizeof functions / sizeof *functions;
-    while (f < end && strcmp(name, f->text) != 0)
-        f++;
-    free(name);
-    if (f == end)
-        return fail(p, no_call);
-    struct expr *x = node(p, f->op, NULL);
-    x->operand[0] = parse_whole(p);
-    if (f->op == OP_MIN || f->op == OP_MAX || f->op == OP_JOIN) {
-        expect(p, ",");
-        x->operand[1] = parse_whole(p);
-    }
-    if (f->op == OP_AS) {
-        expect(p, ",");
-        x->operand[1] = *p->at == '"' ? parse_string(p) : fail(p, "the name of a type in quotes");
-    }
-    expect(p, ")");
-    return x;
-}
-
-static struct expr *parse_number(struct parser *p)
-{
-    const char *point = p->at + strspn(p->at, "0123456789");
-    struct expr *x = node(p, *point == '.' && isdigit((unsigned char)point[1]) ? OP_FLOAT : OP_NUMBER, NULL);
-    char *end = (char *)p->at + 3;
-    errno = 0;
-    if (*p->at == '\'')
-        x->number = (unsigned char)p->at[1];
-    else if (x->op == OP_FLOAT)
-        memcpy(&x->number, &(double){strtod(p->at, &end)}, sizeof x->number);
-    else
-        x->number = strtoull(p->at, &end, p->at[0] == '0' && p->at[1] == 'x' ? 16 : 10);
-    if (errno)
-        fail(p, "a number of at most 64 bits");
-    p->at = end;
-    return x;
-}
-
-static struct expr *parse_primary(struct parser *p)
-{
-    p->at += strspn(p->at, " \t");
-    if (accept(p, "(")) {
-        struct expr *inner = ++p->nodes > NODES_MOST ? fail(p, "a shorter expression") : parse_whole(p);
-        expect(p, ")");
-        return inner;
-    }
-    if (*p->at == '"')
-        return parse_string(p);
-    if (accept(p, "nil") || accept(p, "NULL") || accept(p, "nullptr"))
-        return node(p, OP_NIL, NULL);
-    const bool is_true = accept(p, "true");
-    if (is_true || accept(p, "false")) {
-        struct expr *x = node(p, OP_NUMBER, NULL);
-        x->number = is_true;
-        return x;
-    }
-    if (isdigit((unsigned char)*p->at) || (p->at[0] == '\'' && p->at[1] && p->at[2] == '\''))
-        return parse_number(p);
-    const size_t length = expr_name_length(p->at);
-    if (!length)
-        return fail(p, "a name or a number");
-    char *name = xstrndup(p->at, length);
-    p->at += length;
-    if (accept(p, "("))
-        return parse_call(p, name);
-    struct expr *x = node(p, OP_NAME, NULL);
-    x->text = name;
-    return x;
-}
-
-static struct expr *parse_field(struct parser *p, struct expr *of)
-{
-    struct expr *x = node(p, OP_FIELD, of);
-    const size_t digits = strspn(p->at, "0123456789");
-    const size_t length = digits ? digits : expr_name_length(p->at);
-    x->text = xasprintf("%s%.*s", digits ? "__" : "", (int)length, p->at); /* Rust's x.0 */
-    if (!length)
-        fail(p, "the name of a field");
-    p->at += length;
-    if (!accept(p, "("))
-        return x;
-    x->op = OP_LEN;
-    if (strcmp(x->text, "len") != 0 && strcmp(x->text, "size") != 0 && strcmp(x->text, "length") != 0)
-        fail(p, no_call);
-    expect(p, ")");
-    return x;
-}
-
-static struct expr *parse_unary(struct parser *p)
-{
-    static const struct binary prefixes[] = {
-        {"-", OP_NEGATE, 0}, {"!", OP_NOT, 0}, {"not", OP_NOT, 0}, {"*", OP_DEREF, 0}, {"&", OP_ADDRESS, 0}};
-    if (p->expected)
-        return NULL;
-    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
-        if (accept(p, prefixes[i].text)) {
-            struct expr *x = node(p, prefixes[i].op, NULL);
-            x->operand[0] = parse_unary(p);
-            return x;
-        }
-    }
-    for (struct expr *x = parse_primary(p);;) {
-        if (accept(p, ".") || accept(p, "->")) {
-            x = parse_field(p, x);
-        } else if (accept(p, "[")) {
-            x = node(p, OP_INDEX, x);
-            x->operand[1] = *p->at == ':' ? NULL : parse_whole(p);
-            x->op = accept(p, ":") ? OP_SLICE : OP_INDEX;
-            x->operand[2] = x->op == OP_SLICE && *p->at != ']' ? parse_whole(p) : NULL;
-            expect(p, "]");
-        } else {
-            return x;
-        }
-    }
-}
-
-static struct expr *parse_binary(struct parser *p, int least)
-{
-    struct expr *x = parse_unary(p);
-    for (;;) {
-        const struct binary *b = binaries, *end = binaries + sizeof binaries / sizeof *binaries;
-        const char *before = p->at;
-        while (b < end && !accept(p, b->text))
-            b++;
-        if (b == end || b->rank < least) {
-            p->at = before;
-            return x;
-        }
-        x = node(p, b->op, x);
-        x->operand[1] = parse_binary(p, b->rank + 1);
-    }
-}
-
-static struct expr *parse_whole(struct parser *p)
-{
-    struct expr *x = parse_binary(p, 1);
-    if (!accept(p, "?"))
-        return x;
-    x = node(p, OP_CHOOSE, x);
-    x->operand[1] = parse_whole(p);
-    expect(p, ":");
-    x->operand[2] = parse_whole(p);
-    return x;
-}
-
-struct expr *expr_parse(const char **text, struct drd_error *e)
-{
-    struct parser p = {.at = *text};
-    struct expr *x = parse_whole(&p);
-    *text = p.at + strspn(p.at, " \t");
-    if (!p.expected)
-        return x;
-    expr_free(x);
-    if (p.expected == no_call)
-        error_set(e, DRD_EXIT_USAGE, "%s", no_call);
-    else if (*p.error_at)
-        error_set(e, DRD_EXIT_USAGE, "expected %s before '%.30s'", p.expected, p.error_at);
-    else
-        error_set(e, DRD_EXIT_USAGE, "expected %s at the end", p.expected);
-    return NULL;
-}
-
-void expr_free(struct expr *x)
-{
-    if (!x)
-        return;
-    for (size_t i = 0; i < 3; i++)
-        expr_free(x->operand[i]);
-    free(x->text);
-    free(x);
-}
-
-/* ---- evaluation ---- */
+#include "values/expr_tree.h"
 
 bool expr_number(const struct expr *x, struct reader *r, const struct expr_scope *scope, uint64_t *number)
 {
     struct value v;
     bool is_signed;
-    return expr_eval(x, r, scope, &v) && value_followed(r, v, &v) && value_integer(r, v, number, &is_signed);
+    if (!expr_eval(x, r, scope, &v))
+        return false;
+    return (value_is_plain(v) || value_followed(r, v, &v)) && value_integer(r, v, number, &is_signed);
 }
 
 bool expr_truth(const struct expr *x, struct reader *r, const struct expr_scope *scope, bool *holds)
@@ -357,9 +29,33 @@ bool expr_truth(const struct expr *x, struct reader *r, const struct expr_scope 
     return true;
 }
 
+static struct value truth_value(bool holds)
+{
+    static const uint64_t truth[] = {false, true};
+    return (struct value){&type_bool, .bytes = (const uint8_t *)&truth[holds]};
+}
+
+static bool wide_read(struct reader *r, struct value v, __int128 *number)
+{
+    uint64_t bits;
+    bool is_signed;
+    if (!value_integer(r, v, &bits, &is_signed))
+        return false;
+    *number = is_signed ? (__int128)(int64_t)bits : (__int128)bits;
+    return true;
+}
+
 /* Compares two texts, two floats, or two integers of any signs. */
 static bool compare(struct reader *r, struct value a, struct value b, int *order)
 {
+    __int128 integer[2];
+    if (value_is_plain(a) && value_is_plain(b)) {
+        if (!wide_read(r, a, &integer[0]) || !wide_read(r, b, &integer[1]))
+            return false;
+        *order = NUMBER_ORDER(integer[0], integer[1]);
+        return true;
+    }
+
     const struct value side[2] = {a, b};
     const char *text[2];
     size_t length[2];
@@ -372,8 +68,6 @@ static bool compare(struct reader *r, struct value a, struct value b, int *order
         return true;
     }
     for (int i = 0; i < 2; i++) {
-        uint64_t bits;
-        bool is_signed;
         double wide = 0;
         float narrow = 0;
         const uint64_t size = side[i].type && side[i].type->kind == TYPE_FLOAT ? side[i].type->size : 0;
@@ -381,8 +75,8 @@ static bool compare(struct reader *r, struct value a, struct value b, int *order
             if (!value_copy(r, side[i], 0, size == sizeof wide ? (void *)&wide : &narrow, size))
                 return false;
             number[i] = wide + narrow;
-        } else if (value_integer(r, side[i], &bits, &is_signed)) {
-            number[i] = is_signed ? (long double)(int64_t)bits : (long double)bits;
+        } else if (wide_read(r, side[i], &integer[i])) {
+            number[i] = (long double)integer[i];
         } else {
             return false;
         }
@@ -408,7 +102,7 @@ static bool eval_comparison(enum op op, struct reader *r, struct value a, struct
     if (op == OP_MIN || op == OP_MAX)
         *out = (order < 0) == (op == OP_MIN) ? a : b;
     else
-        *out = value_number(r, &type_bool, holds[op - OP_EQUAL]);
+        *out = truth_value(holds[op - OP_EQUAL]);
     return true;
 }
 
@@ -516,7 +210,7 @@ static bool eval_condition(const struct expr *x, struct reader *r, const struct 
     const bool is_decided = x->op == OP_NOT || (r->read && truth == (x->op == OP_OR));
     if (!is_decided && !expr_truth(x->operand[1], r, scope, &truth))
         return false;
-    *out = value_number(r, &type_bool, truth != (x->op == OP_NOT));
+    *out = truth_value(truth != (x->op == OP_NOT));
     return true;
 }
 
@@ -524,7 +218,6 @@ static bool eval_unary(const struct expr *x, struct reader *r, struct value a, s
 {
     uint64_t number = a.address;
     switch (x->op) {
-    case OP_FIELD: return value_field(r, a, x->text, out);
     case OP_DEREF: return value_deref(r, a, out);
     case OP_TYPE: return value_type_name(r, a, out);
     case OP_LOCKED: return value_is_locked(r, a, out);
@@ -594,7 +287,7 @@ static bool eval_label(enum op op, struct reader *r, struct value v, const struc
     if (is_variant ? !value_deref(r, v, &v) : !value_integer(r, v, &number, &is_signed))
         return false;
     const bool is_equal = is_variant ? v.type == label->type : number == label->offset;
-    *out = value_number(r, &type_bool, is_equal == (op == OP_EQUAL));
+    *out = truth_value(is_equal == (op == OP_EQUAL));
     return true;
 }
 
@@ -616,7 +309,8 @@ static bool eval_binary(enum op op, const struct expr *left, struct value a, con
     const struct value written = a;
     if (op != OP_INDEX && !means_address(a, right, b, r) && !value_followed(r, a, &a))
         return false;
-    if ((op == OP_INDEX || !left || !means_address(b, left, written, r)) && !value_followed(r, b, &b))
+    const bool is_number_meant = op == OP_INDEX || !left || !means_address(b, left, written, r);
+    if (is_number_meant && !value_is_plain(b) && !value_followed(r, b, &b))
         return false;
     if (op == OP_INDEX)
         return eval_index(r, a, b, out);
@@ -685,15 +379,15 @@ static bool is_missing(enum problem problem)
            problem == PROBLEM_RANGE;
 }
 
-bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out)
+/* It is apart from expr_eval, which then needs little stack for the names, fields and numbers that make up most of an
+ * expression. */
+__attribute__((noinline)) static bool eval_operation(const struct expr *x, struct reader *r,
+                                                     const struct expr_scope *scope, struct value *out)
 {
     struct value a;
     switch (x->op) {
-    case OP_NIL:
-    case OP_NUMBER: *out = value_number(r, x->number >> 63 ? &type_uint : &type_int, x->number); return true;
     case OP_FLOAT: *out = value_number(r, &type_float, x->number); return true;
     case OP_STRING: *out = value_string(r, x->text, x->number); return true;
-    case OP_NAME: r->problem_name = x->text; return scope->find(scope->context, r, x->text, out);
     case OP_NOT:
     case OP_AND:
     case OP_OR:
@@ -714,6 +408,26 @@ bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *
     if (!x->operand[1])
         return eval_unary(x, r, a, out);
     return eval_binary(x->op, x->operand[0], a, x->operand[1], r, scope, out);
+}
+
+bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out)
+{
+    struct value of;
+    switch (x->op) {
+    case OP_NIL:
+    case OP_NUMBER:
+        *out = (struct value){x->number >> 63 ? &type_uint : &type_int, .bytes = (const uint8_t *)&x->number};
+        return true;
+    case OP_NAME:
+        r->problem_name = x->text;
+        if (x->symbol && scope->find_bound)
+            return scope->find_bound(scope->context, r, x->symbol, out);
+        return scope->find(scope->context, r, x->text, out);
+    case OP_FIELD:
+        return expr_eval(x->operand[0], r, scope, &of) &&
+               value_bound_field(r, &of, x->text, (struct bound_field *)(uintptr_t)&x->field, out);
+    default: return eval_operation(x, r, scope, out);
+    }
 }
 
 bool expr_origin(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out)

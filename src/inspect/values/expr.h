@@ -12,11 +12,16 @@ struct expr;
 struct expr_scope {
     bool (*find)(void *context, struct reader *r, const char *name, struct value *out);
     void *context;
+    /* Takes the place of `find` for the names that expr_names_bind has bound. May be NULL. */
+    bool (*find_bound)(void *context, struct reader *r, const void *symbol, struct value *out);
 };
 
 /* Parses one expression and moves *text past it and the blanks after it. */
 struct expr *expr_parse(const char **text, struct drd_error *e);
 void expr_free(struct expr *x); /* accepts NULL */
+typedef const void *(*expr_symbol_fn)(void *context, const char *name);
+/* Gives each name its symbol, so that no evaluation has to compare texts. Accepts NULL. */
+void expr_names_bind(struct expr *x, expr_symbol_fn symbol_of, void *context);
 /* If *text begins with this word, moves past it. */
 bool expr_word(const char **text, const char *word);
 size_t expr_name_length(const char *text);

@@ -24,8 +24,9 @@ struct type type_opaque = {.name = "void", .size = 1};
 
 struct type *type_make(struct types *all, enum type_kind kind, const char *name, uint64_t size)
 {
+    static uint64_t made;
     struct type *t = xmalloc(sizeof *t);
-    *t = (struct type){.kind = kind, .name = xstrdup(name ? name : ""), .size = size, .owner = all};
+    *t = (struct type){.kind = kind, .name = xstrdup(name ? name : ""), .size = size, .serial = ++made, .owner = all};
     *ARRAY_ADD(all->all, all->count) = t;
     return t;
 }

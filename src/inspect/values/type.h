@@ -56,6 +56,7 @@ struct type {
     bool is_rust;
     enum map_layout layout;
 
+    uint64_t serial; /* No later type has the same, even at the same address. 0: type_make did not make it. */
     struct found_field *recent; /* answers of type_field_find_cached; may be NULL */
 
     void (*complete)(struct type *t); /* NULL once it is ready */

@@ -44,8 +44,7 @@ bool reader_fails(struct reader *r, enum problem problem, struct type *type)
 static bool lines_fetch(struct reader *r, uint64_t address, void *to, size_t size)
 {
     const uint64_t start = address - address % READER_LINE;
-    /* Go's allocator puts objects at equal offsets in its spans, so the lowest bits alone would often collide. */
-    const size_t i = (start * UINT64_C(0x9e3779b97f4a7c15) >> 48) % READER_LINES;
+    const size_t i = reader_line_of(start);
     if (!r->read || !size) {
         memset(to, 0, size);
         return true;
@@ -67,11 +66,6 @@ bool reader_fetch(struct reader *r, uint64_t address, void *to, size_t size)
     if (is_read && r->words)
         read_words_add(r->words, address, to, size);
     return is_read;
-}
-
-bool reader_word(struct reader *r, uint64_t address, uint64_t *word)
-{
-    return reader_read(r, address, word, sizeof *word);
 }
 
 struct value value_string(struct reader *r, const char *text, size_t length)
@@ -219,6 +213,51 @@ bool value_field(struct reader *r, struct value v, const char *name, struct valu
     return field_read(r, v, name, out, 0);
 }
 
+/* Whether field_read has no other place to look for a name that the struct lacks. */
+static bool is_self_contained(const struct type *t)
+{
+    for (size_t i = 0; i < t->fields; i++) {
+        if (t->field[i].is_embedded || !*t->field[i].name)
+            return false;
+    }
+    return !text_starts(t->name, "atomic<");
+}
+
+static struct bound_field field_bind(struct type *t, const char *name)
+{
+    struct bound_field b = {.serial = t->serial};
+    const bool is_pointer = t->kind == TYPE_POINTER;
+    struct type *owner = is_pointer ? type_defined(t->element) : t;
+    if (!t->serial || owner->kind != TYPE_STRUCT)
+        return b;
+
+    const struct type_field *f = type_field_find_cached(owner, name, &b.offset);
+    if (f && !f->bits) {
+        b.place = is_pointer ? FIELD_BEHIND_POINTER : FIELD_AT_OFFSET;
+        b.offset += is_pointer ? t->length_at : 0;
+        b.type = type_ready(f->type);
+    } else if (!f && is_self_contained(owner)) {
+        b.place = FIELD_LACKING;
+        b.type = owner;
+    }
+    return b;
+}
+
+bool value_field_bind(struct reader *r, struct value v, const char *name, struct bound_field *b, struct value *out)
+{
+    if (!v.type || !r->read || r->is_uncached)
+        return value_field(r, v, name, out);
+    if (v.type->serial != b->serial)
+        *b = field_bind(v.type, name);
+    if (b->place != FIELD_LACKING)
+        return value_field(r, v, name, out);
+
+    if (!value_settle(r, v, &v))
+        return false;
+    r->problem_name = name;
+    return reader_fails(r, PROBLEM_FIELD, b->type);
+}
+
 struct value value_struct_unwrapped(struct value v)
 {
     for (int depth = 0; depth < CHAIN_MOST && v.type->kind == TYPE_STRUCT; depth++) {
@@ -234,7 +273,7 @@ struct value value_struct_unwrapped(struct value v)
     return v;
 }
 
-bool value_integer(struct reader *r, struct value v, uint64_t *number, bool *is_signed)
+bool value_wrapped_integer(struct reader *r, struct value v, uint64_t *number, bool *is_signed)
 {
     *number = 0;
     *is_signed = false;

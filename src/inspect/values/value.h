@@ -36,7 +36,7 @@ struct reader {
     void *context;
     struct store *store; /* whose secrets are masked in text; may be NULL */
     bool is_in_process;  /* The resident engine reads its own memory, and needs no copies of it. */
-    bool is_uncached;    /* for tests: every read goes to the process, and every field is searched */
+    bool is_uncached;    /* for tests: every read goes to the process, and no field is bound */
 
     struct read_words *words; /* gets each read; may be NULL */
 
@@ -63,7 +63,6 @@ struct value {
 void reader_reset(struct reader *r);
 void *reader_allocate_block(struct reader *r, size_t size);                   /* for reader_allocate */
 bool reader_fetch(struct reader *r, uint64_t address, void *to, size_t size); /* for reader_read */
-bool reader_word(struct reader *r, uint64_t address, uint64_t *word);
 bool reader_fails(struct reader *r, enum problem problem, struct type *type); /* returns false */
 
 /* ---- Each hit calls these hundreds of times. ---- */
@@ -79,12 +78,31 @@ static inline void *reader_allocate(struct reader *r, size_t size)
     return memset(r->scratch + r->scratch_used - rounded, 0, rounded);
 }
 
+/* Go's allocator puts objects at equal offsets in its spans, so the lowest bits alone would often collide. */
+static inline size_t reader_line_of(uint64_t start)
+{
+    return (start * UINT64_C(0x9e3779b97f4a7c15) >> 48) % READER_LINES;
+}
+
 static inline bool reader_read(struct reader *r, uint64_t address, void *to, size_t size)
 {
-    if (!r->is_in_process || address < READER_NIL)
+    if (address < READER_NIL)
         return reader_fetch(r, address, to, size);
-    memcpy(to, (const void *)(uintptr_t)address, size);
+    if (r->is_in_process) {
+        memcpy(to, (const void *)(uintptr_t)address, size);
+        return true;
+    }
+
+    const size_t offset = address % READER_LINE, i = reader_line_of(address - offset);
+    if (r->line_at[i] != address - offset || size > READER_LINE - offset || r->words)
+        return reader_fetch(r, address, to, size);
+    memcpy(to, r->line[i] + offset, size);
     return true;
+}
+
+static inline bool reader_word(struct reader *r, uint64_t address, uint64_t *word)
+{
+    return reader_read(r, address, word, sizeof *word);
 }
 
 static inline struct value value_at(struct type *type, uint64_t address)
@@ -119,6 +137,53 @@ static inline bool value_copy(struct reader *r, struct value v, uint64_t offset,
     return true;
 }
 
+/* An integer or a truth value of at most 64 bits. */
+static inline bool value_is_plain(struct value v)
+{
+    return v.type && v.type->kind >= TYPE_BOOL && v.type->kind <= TYPE_UINT && v.type->size <= sizeof(uint64_t);
+}
+
+bool value_wrapped_integer(struct reader *r, struct value v, uint64_t *number, bool *is_signed); /* for value_integer */
+
+/* Of a pointer, interface or map: its address. Looks into wrappers such as atomics. */
+static inline bool value_integer(struct reader *r, struct value v, uint64_t *number, bool *is_signed)
+{
+    if (!value_is_plain(v) || v.type->size != sizeof *number)
+        return value_wrapped_integer(r, v, number, is_signed);
+    *number = 0;
+    *is_signed = v.type->kind == TYPE_INT;
+    return value_copy(r, v, 0, number, sizeof *number);
+}
+
+/* Where one name is in the values of one type: an offset, perhaps after a load. It begins as zeros. */
+struct bound_field {
+    uint64_t serial; /* of that type */
+    enum { FIELD_UNBOUND, FIELD_AT_OFFSET, FIELD_BEHIND_POINTER, FIELD_LACKING } place;
+    uint64_t offset;
+    struct type *type; /* of the field; if it is lacking, of the struct */
+};
+
+/* For value_bound_field. */
+bool value_field_bind(struct reader *r, struct value v, const char *name, struct bound_field *b, struct value *out);
+
+/* Like value_field, but it searches for the name only when it meets another type. */
+static inline bool value_bound_field(struct reader *r, const struct value *v, const char *name, struct bound_field *b,
+                                     struct value *out)
+{
+    uint64_t address = v->address;
+    const bool is_bound = v->type && v->type->serial == b->serial && r->read && !r->is_uncached;
+    if (is_bound && b->place == FIELD_BEHIND_POINTER) {
+        if (!value_copy(r, *v, v->type->data_at, &address, sizeof address))
+            return false;
+        if (!address)
+            return reader_fails(r, PROBLEM_NIL, NULL);
+    } else if (!is_bound || b->place != FIELD_AT_OFFSET || v->bytes) {
+        return value_field_bind(r, *v, name, b, out);
+    }
+    *out = (struct value){b->type, .address = address + b->offset};
+    return true;
+}
+
 /* ---- values ---- */
 
 struct value value_string(struct reader *r, const char *text, size_t length);
@@ -135,8 +200,6 @@ static inline struct value value_unwrapped(struct value v)
 {
     return v.type->kind == TYPE_STRUCT ? value_struct_unwrapped(v) : v;
 }
-/* Of a pointer, interface or map: its address. Looks into wrappers such as atomics. */
-bool value_integer(struct reader *r, struct value v, uint64_t *number, bool *is_signed);
 /* What a pointer to a number or truth value points to; zero if it is nil, as protobuf's getters have it. Other values
  * stay as they are. */
 bool value_followed(struct reader *r, struct value v, struct value *out);

@@ -47,7 +47,7 @@ static void expressions_have_their_values(void **state)
         char got[100];
         assert_non_null(x);
         assert_string_equal(at, "");
-        if (expr_eval(x, r, &(struct expr_scope){no_names, NULL}, &v)) {
+        if (expr_eval(x, r, &(struct expr_scope){no_names, .context = NULL}, &v)) {
             value_text(r, v, 16, &text);
             snprintf(got, sizeof got, "%.*s", (int)text.length, (char *)text.data);
         } else {
