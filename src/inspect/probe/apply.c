@@ -613,6 +613,7 @@ bool probe_finds_test_writes(const struct probe_request *r)
     const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, .progress = r->progress};
     enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
     struct nodes n = {&run, file, probe_files_load(r, file, NULL), .mode = mode, .is_accused = r->is_accused};
+    n.needs_no_facts = true;
     const bool has_edits = succession_has_edits(&n);
     const bool is_sought = !has_edits && n.files && programs_ask(r, TEST_QUESTION, has_test_code, NULL, NULL);
     const bool is_read = is_sought && nodes_read(&n, r->is_accused, NULL);

@@ -409,6 +409,9 @@ static enum session_next file_hit(struct nodes *n, void *cookie, struct hit *h, 
 static enum session_next hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
 {
     struct nodes *n = context;
+    const bool may_have_test_writes = n->now->test_writes && !test_writes_are_ruled_out(n->now->test_writes);
+    if (n->needs_no_facts && (n->has_test_writes || !may_have_test_writes))
+        return SESSION_LEAVE;
     if (cookie == n->now->test_writes) {
         test_writes_hit(n, h);
         return SESSION_GO_ON;
@@ -451,6 +454,8 @@ static bool begin(void *context, struct session *s, struct program *program, con
     struct binding *b = n->now = xcalloc(1, sizeof *b);
     struct drd_error why = {0};
     (void)e;
+    if (n->needs_no_facts && n->has_test_writes)
+        return true;
     b->mode = n->mode[process - n->run->process];
     if (!binding_make(n, program, &why)) {
         if (b->file->versions)

@@ -134,6 +134,7 @@ struct nodes {
     struct origins *origins; /* gets where each fact was read */
     void *context;
     const bool *is_accused; /* as in probe_request */
+    bool needs_no_facts;    /* Only `has_test_writes` counts, so the replays end when that is decided. */
     bool may_be_resident;   /* There are no callbacks, and only one process is wanted. */
 
     /* Results. */

@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "probe/call_samples.h"
 #include "program/owner.h"
@@ -22,6 +23,7 @@
 struct test_function {
     const struct debug_object *object;
     Dwarf_Die die;
+    uint64_t from, to; /* All of its code lies between these addresses. */
     bool is_watched;
 };
 
@@ -155,6 +157,16 @@ static void function_watch(struct test_writes *w, struct hit *h, struct test_fun
     f->is_watched = true;
 }
 
+static void bounds_find(struct test_function *f)
+{
+    Dwarf_Addr base, from, to;
+    f->from = UINT64_MAX;
+    for (ptrdiff_t at = 0; (at = dwarf_ranges(&f->die, at, &base, &from, &to)) > 0;) {
+        f->from = MIN(f->from, from + f->object->base);
+        f->to = MAX(f->to, to + f->object->base);
+    }
+}
+
 static void entries_add(struct test_writes *w, struct hit *h, const struct life *l)
 {
     const size_t count = dwarf_functions_list(h->program);
@@ -168,6 +180,7 @@ static void entries_add(struct test_writes *w, struct hit *h, const struct life 
         const uint64_t entry = function_get(h->program, i, w->subject, f);
         if (!entry)
             continue;
+        bounds_find(f);
         stop_add(w, h, entry, (struct stop){.kind = STOP_ENTRY, .function = f});
         w->functions++;
     }
@@ -177,7 +190,7 @@ static void entries_add(struct test_writes *w, struct hit *h, const struct life 
 static struct test_function *function_at(const struct test_writes *w, uint64_t address)
 {
     for (struct test_function *f = w->function; f < w->function + w->functions; f++) {
-        if (dwarf_haspc(&f->die, address - f->object->base) > 0)
+        if (address >= f->from && address < f->to && dwarf_haspc(&f->die, address - f->object->base) > 0)
             return f;
     }
     return NULL;
@@ -317,6 +330,11 @@ void test_writes_watch(struct nodes *n, struct hit *h)
         entries_add(w, h, first);
     if (w->has_begun && !map_get(&w->threads, h->task))
         running_watch(w, h);
+}
+
+bool test_writes_are_ruled_out(const struct test_writes *w)
+{
+    return w->has_begun && !w->functions;
 }
 
 void test_writes_hit(struct nodes *n, struct hit *h)

@@ -16,6 +16,7 @@ void test_writes_destroy(struct test_writes *w); /* accepts NULL */
 /* Call this after each hit of another site. Adds the sites, with n->now->test_writes as their cookie, once the process
  * has a node. */
 void test_writes_watch(struct nodes *n, struct hit *h);
+bool test_writes_are_ruled_out(const struct test_writes *w); /* The process has a node, and no test of that node. */
 void test_writes_hit(struct nodes *n, struct hit *h);
 
 #endif

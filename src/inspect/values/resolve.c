@@ -38,6 +38,7 @@ void program_close(struct program *p)
     }
     free(p->object);
     free(p->function);
+    free(p->global);
     map_free(&p->statics);
     free(p->go_name);
     symbols_free(p->symbols);

@@ -22,6 +22,13 @@ struct dwarf_function {
     void *address; /* of its DIE */
 };
 
+/* A variable outside functions, or an enumeration that has an enumerator of this name. */
+struct dwarf_global {
+    uint64_t key; /* of the name, without Go's package */
+    const struct debug_object *object;
+    void *address; /* of its DIE */
+};
+
 /* A program with its libraries. */
 struct program {
     struct go_program *go;   /* NULL in other languages */
@@ -32,6 +39,9 @@ struct program {
     bool has_read_dwarf;
     struct dwarf_function *function; /* with code, also the inlined copies; listed at the first search by name */
     size_t functions;
+    struct dwarf_global *global; /* listed at the first search by name */
+    size_t globals;
+    bool has_listed_globals;
     struct map statics;               /* the answers of dwarf_static_find */
     struct symbols *symbols;          /* read at their first use */
     const struct tracer_object *file; /* borrowed from the tracer of the current process */

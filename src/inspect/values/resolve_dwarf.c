@@ -213,6 +213,7 @@ struct search {
     const char *wanted;
     void (*see)(struct search *s, Dwarf_Die *die, const char *name);
     bool enters_functions; /* to see the calls that were inlined there */
+    bool sees_enumerations;
     struct sites *out;
     struct site *site;
     struct static_variable *variable; /* Its unit is the preferred one. */
@@ -242,8 +243,8 @@ static void search_below(struct search *s, Dwarf_Die *parent, int depth)
             tag == DW_TAG_subprogram || tag == DW_TAG_variable || is_inlined ? dwarf_diename(&child) : NULL;
         if (name)
             s->see(s, &child, name);
-        if (tag == DW_TAG_enumeration_type && s->variable)
-            enumerator_find(&child, s->wanted, s->variable);
+        if (tag == DW_TAG_enumeration_type && s->sees_enumerations)
+            s->see(s, &child, "");
         const bool has_code = tag == DW_TAG_subprogram || tag == DW_TAG_lexical_block || is_inlined;
         if (tag == DW_TAG_namespace || (has_code && s->enters_functions))
             search_below(s, &child, depth + 1);
@@ -262,20 +263,60 @@ static void search_all(struct search *s)
     }
 }
 
-/* "Node::vote" matches a function `vote` whose mangled name has "4Node4vote" in it. */
-static bool is_named(Dwarf_Die *function, const char *name, const char *pattern)
+static void global_add(struct search *s, Dwarf_Die *die, const char *name)
 {
-    const char *last = NULL;
+    const char *dot = strrchr(name, '.');
+    struct program *p = s->program;
+    *ARRAY_ADD(p->global, p->globals) = (struct dwarf_global){map_text_key(dot ? dot + 1 : name), s->object, die->addr};
+}
+
+static void see_any_global(struct search *s, Dwarf_Die *die, const char *name)
+{
+    Dwarf_Die child;
+    if (dwarf_tag(die) == DW_TAG_variable)
+        global_add(s, die, name);
+    if (dwarf_tag(die) != DW_TAG_enumeration_type)
+        return;
+    for (int end = dwarf_child(die, &child); !end; end = dwarf_siblingof(&child, &child))
+        global_add(s, die, dwarf_diename(&child) ?: "");
+}
+
+/* Sees the globals that may have the wanted name. A pass over all DWARF takes a second in a large program, and the dry
+ * run of each process asks for dozens of names. */
+static void search_globals(struct search *s)
+{
+    struct program *p = s->program;
+    if (!p->has_listed_globals)
+        search_all(&(struct search){.program = p, .see = see_any_global, .sees_enumerations = true});
+    p->has_listed_globals = true;
+
+    const uint64_t key = map_text_key(s->wanted);
+    for (const struct dwarf_global *g = p->global; g < p->global + p->globals; g++) {
+        Dwarf_Die die;
+        s->object = g->object;
+        if (g->key == key && dwarf_die_addr_die(g->object->dwarf, g->address, &die))
+            s->see(s, &die, dwarf_diename(&die) ?: "");
+    }
+}
+
+/* What follows the last "::" outside a template's arguments. */
+static const char *own_name(const char *pattern)
+{
+    const char *own = pattern;
     int depth = 0;
     for (const char *at = pattern; *at; at++) {
         depth += (*at == '<') - (*at == '>');
-        last = *at == ':' && !depth ? at : last;
+        own = *at == ':' && !depth ? at + 1 : own;
     }
-    const char *own = last ? last + 1 : pattern;
+    return own;
+}
+
+/* "Node::vote" matches a function `vote` whose mangled name has "4Node4vote" in it. */
+static bool is_named(Dwarf_Die *function, const char *name, const char *pattern)
+{
+    const char *own = own_name(pattern), *last = own > pattern ? own - 1 : NULL;
     if (name[strcspn(name, ".<")] == '.')
         return go_name_matches(name, pattern, NULL);
-    if (strncmp(own, name, strcspn(own, "*?[\\")) != 0)
-        return false;
     char *plain = xstrndup(name, strcspn(name, "<")); /* A template's name has its arguments. */
     const bool fits = !fnmatch(own, name, 0) || !fnmatch(own, plain, 0);
     free(plain);
@@ -393,9 +434,14 @@ static void see_function(struct search *s, Dwarf_Die *die, const char *name)
 static void functions_add(struct program *p, const char *pattern, struct sites *out)
 {
     struct search s = {.program = p, .out = out};
+    const char *own = own_name(pattern);
+    const size_t literal = strcspn(own, "*?[\\");
     for (size_t i = 0, count = dwarf_functions_list(p); i < count; i++) {
         const struct dwarf_function *f = &p->function[i];
         Dwarf_Die die;
+        const bool may_be_of_go = strchr(f->name, '.') != NULL;
+        if (!may_be_of_go && strncmp(own, f->name, literal) != 0)
+            continue;
         s.object = f->object;
         if (dwarf_die_addr_die(f->object->dwarf, f->address, &die) && is_named(&die, f->name, pattern) &&
             dwarf_diecu(&die, &s.unit, NULL, NULL))
@@ -492,6 +538,8 @@ void resolve_dwarf_globals(struct program *p, struct sites *out)
 static void see_named_static(struct search *s, Dwarf_Die *die, const char *name)
 {
     struct static_variable *found = s->variable;
+    if (dwarf_tag(die) == DW_TAG_enumeration_type)
+        enumerator_find(die, s->wanted, found);
     if (dwarf_tag(die) != DW_TAG_variable || !text_is(name, s->wanted) || !is_static(die))
         return;
     if (found->value.address && die->cu != found->unit)
@@ -516,7 +564,7 @@ static const struct static_variable *static_find(struct program *p, const char *
     v = xmemdup(&(struct static_variable){.unit = unit}, sizeof *v);
     map_put(&p->statics, key, v);
     program_read_dwarf(p);
-    search_all(&(struct search){.program = p, .wanted = name, .see = see_named_static, .variable = v});
+    search_globals(&(struct search){.program = p, .wanted = name, .see = see_named_static, .variable = v});
     return v;
 }
 
@@ -553,10 +601,10 @@ static void see_global(struct search *s, Dwarf_Die *die, const char *name)
 
 bool dwarf_global_find(struct program *p, struct site *site, const char *name)
 {
-    /* The search takes a second in a large program. Rust writes the names of statics in capitals. */
+    /* The first search takes a second in a large program. Rust writes the names of statics in capitals. */
     const bool may_be_global = !dwarf_site_is_rust(site) || !strpbrk(name, "abcdefghijklmnopqrstuvwxyz");
     if (site->object && may_be_global)
-        search_all(&(struct search){.program = p, .wanted = name, .see = see_global, .site = site});
+        search_globals(&(struct search){.program = p, .wanted = name, .see = see_global, .site = site});
     return has_variable(site, 0, name);
 }
 

@@ -20,6 +20,7 @@ struct symbol_table {
     int fd;
     Elf *elf;
     Elf_Data *symbols, *names; /* NULL: the file has neither */
+    uint64_t *key;             /* of each symbol's name without its version; listed at the first search by name */
 };
 
 struct symbols {
@@ -53,7 +54,7 @@ static void table_open(struct symbol_table *t, const char *path)
     }
 }
 
-static const struct symbol_table *table_of(struct program *p, size_t file)
+static struct symbol_table *table_of(struct program *p, size_t file)
 {
     if (!p->symbols) {
         p->symbols = xcalloc(1, sizeof *p->symbols);
@@ -101,6 +102,7 @@ void symbols_free(struct symbols *s)
     if (!s)
         return;
     for (struct symbol_table *t = s->table; t < s->table + s->tables; t++) {
+        free(t->key);
         elf_end(t->elf);
         if (t->is_open && t->fd >= 0)
             close(t->fd);
@@ -180,16 +182,30 @@ const struct tracer_object *symbols_file_of(struct program *p, const char *path)
     return NULL;
 }
 
-static void function_sites_add(struct program *p, size_t file, const char *wanted, struct sites *out)
+/* Returns the number of keys. Each process of a test suite asks for the same 36 functions of libc. */
+static size_t keys_list(struct symbol_table *t)
 {
-    const struct symbol_table *t = table_of(p, file);
-    const size_t length = strlen(wanted);
+    const size_t count = t->symbols ? t->symbols->d_size / gelf_fsize(t->elf, ELF_T_SYM, 1, EV_CURRENT) : 0;
     const char *name;
     GElf_Sym symbol;
-    for (int i = 0; (name = symbol_next(t, &i, &symbol)) != NULL;) {
+    if (t->key)
+        return count;
+    t->key = xcalloc(count + 1, sizeof *t->key);
+    for (int next = 0; (name = symbol_next(t, &next, &symbol)) != NULL;)
+        t->key[next - 1] = map_key(name, strcspn(name, "@"));
+    return count;
+}
+
+static void function_sites_add(struct program *p, size_t file, const char *wanted, struct sites *out)
+{
+    struct symbol_table *t = table_of(p, file);
+    const uint64_t key = map_key(wanted, strlen(wanted));
+    for (size_t i = 0, count = keys_list(t); i < count; i++) {
+        GElf_Sym symbol;
+        if (t->key[i] != key || !gelf_getsym(t->symbols, (int)i, &symbol))
+            continue;
         const uint64_t address = p->file[file].base + symbol.st_value;
-        const bool is_named = !strncmp(name, wanted, length) && (!name[length] || name[length] == '@');
-        if (is_named && GELF_ST_TYPE(symbol.st_info) == STT_FUNC && !sites_have(out, address))
+        if (GELF_ST_TYPE(symbol.st_info) == STT_FUNC && !sites_have(out, address))
             site_add(out, address)->is_opaque = true;
     }
 }
