@@ -440,8 +440,6 @@ static void origins_begin(struct origins_wanted *w, struct session *s, const str
 {
     if (w->last_events)
         w->from = process->events > w->last_events ? process->events - w->last_events : 0;
-    for (size_t i = 0; i < w->returns; i++)
-        session_add_return(s, w->return_address[i]);
     if (w->until < process->events - 1)
         session_until(s, w->until);
 }

@@ -308,6 +308,7 @@ void origins_fact_add(struct origins *out, struct action *a, const struct raft_f
     struct origin o = {fact->kind, fact->message ? fact->message->type : RAFT_NONE, .event = a->hit->event};
     o.key = origin_key(fact, o.value);
     o.visit = a->hit->visit;
+    o.since_call = a->hit->since_call;
     o.is_entry = !a->hit->is_after && a->hit->site->can_return && !a->hit->site->is_call;
     o.is_return = a->hit->is_after;
     o.self = a->nodes->facts - 1; /* until the end of the replay, when the ids are certain */

@@ -6,7 +6,6 @@
 
 #define ORIGIN_IN_MEMORY UINT32_MAX
 #define ORIGIN_WORD 8
-#define ORIGIN_RETURNS 256
 #define ORIGIN_ENTRY_BYTES 1024 /* of one hit; a batch of 64 entries has 256 */
 #define ORIGINS_SPAN 40000      /* events: the widest graph of `drd why`, and the questions that follow from it */
 
@@ -55,6 +54,7 @@ struct origin {
     uint64_t key, self; /* origin_key, and a hash of the node's id */
     uint64_t event;     /* as the fact has it */
     struct tracer_visit visit;
+    struct relative_visit since_call; /* while the visit has no number */
     uint64_t node_address, node_size;
     uint64_t node_type;       /* Go's descriptor, or else the offset in DWARF */
     uint64_t life;            /* identifies one incarnation of the node in its process */
@@ -74,8 +74,6 @@ struct origins {
     struct origins_wanted {
         uint64_t from, until; /* events */
         uint64_t last_events; /* Not 0: `from` is this far from the end of each process. */
-        uint64_t return_address[ORIGIN_RETURNS];
-        size_t returns;
     } wanted;
     struct origin_byte entry_byte[ORIGIN_ENTRY_BYTES]; /* of the entries that this hit has read */
     size_t entry_bytes;

@@ -118,6 +118,11 @@ static void visit_code(struct coder *c, struct origin *o, const struct origin *l
     o->visit.point.address = number(c, o->visit.point.address, o->visit.pc);
     o->visit.event = number(c, o->visit.event, o->event);
     o->visit.number = number(c, o->visit.number, 0);
+    if (o->visit.number)
+        return;
+    o->since_call.after_pc = number(c, o->since_call.after_pc, o->visit.pc);
+    o->since_call.after_number = number(c, o->since_call.after_number, 0);
+    o->since_call.hits = number(c, o->since_call.hits, 0);
 }
 
 static void node_code(struct coder *c, struct origin *o, const struct origin *before)

@@ -171,46 +171,67 @@ struct reading {
     struct probe_run run;
     struct run_files files;
     struct origins_span span;
-    struct origins replayed; /* has the wanted returns */
-    bool is_whole;           /* The latest replay reached the end of the span. */
-    bool has_secret;
+    bool is_whole;    /* Its replay reached the end of the span. */
+    bool may_persist; /* It has no secret. */
 };
 
-/* Replaces the origins of the span. */
 static void span_replay(struct reading *r)
 {
     struct drd_error ignored = {0};
     enum probe_mode *mode = xcalloc(r->run.processes, sizeof *mode);
-    struct nodes n = {&r->run, r->files.all + r->files.first, r->files.count, mode, .origins = &r->replayed};
+    struct origins replayed = {.wanted = {r->span.from, .until = r->span.until}};
+    struct nodes n = {&r->run, r->files.all + r->files.first, r->files.count, mode, .origins = &replayed};
     struct session_client client = nodes_client(&n);
     client.offer = resident_offer;
-    r->replayed.wanted.from = r->span.from;
-    r->replayed.wanted.until = r->span.until;
     r->is_whole = session_run_one(&r->run, r->span.process, &client, &ignored);
 
     origins_prune(&n);
     succession_mark(&n);
     clusters_assign(n.life, n.lives);
     moves_find(&n);
-    origins_fini(&r->span.origins);
     span_fill(&r->span, &n);
-    r->has_secret = has_secret(&n);
-    origins_fini(&r->replayed);
+    r->may_persist = !has_secret(&n);
+    origins_fini(&replayed);
     nodes_fini(&n);
     free(mode);
 }
 
-/* Adds the returns between two events whose visits only a second replay can count. */
-static void returns_want(struct reading *r, uint64_t from, uint64_t until)
+static bool lacks_number(const struct origin *o, uint64_t from, uint64_t until)
 {
-    const struct origins *all = &r->span.origins;
-    struct origins_wanted *w = &r->replayed.wanted;
-    for (size_t i = 0; i < all->count && all->item[i].event <= until && w->returns < ORIGIN_RETURNS; i++) {
-        const struct tracer_visit *v = &all->item[i].visit;
-        if (!v->number && v->event >= from &&
-            !memmem(w->return_address, w->returns * sizeof v->pc, &v->pc, sizeof v->pc))
-            w->return_address[w->returns++] = v->pc;
+    return !o->visit.number && o->since_call.hits && o->visit.event >= from && o->event <= until;
+}
+
+static bool has_uncounted_return(const struct origins *all, uint64_t from, uint64_t until)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (lacks_number(&all->item[i], from, until))
+            return true;
     }
+    return false;
+}
+
+/* This replay needs no probes, and stops only around the first return to each address. */
+static bool returns_count(struct reading *r)
+{
+    struct origins_span *span = &r->span;
+    struct origin *const end = span->origins.item + span->origins.count;
+    const struct tracer_options options = {span->process->number, .is_implicit = r->run.is_implicit};
+    struct drd_error ignored = {0};
+    struct tracer *t = tracer_open(r->run.store, r->run.process, r->run.processes, &options, &ignored);
+    bool is_replayed = t != NULL;
+    for (struct origin *o = span->origins.item; is_replayed && o < end; o++) {
+        if (!lacks_number(o, span->from, span->until))
+            continue;
+        is_replayed = tracer_visit_number(t, &o->visit, &o->since_call, &ignored);
+        for (struct origin *later = o + 1; later < end && later->visit.event == o->visit.event; later++) {
+            if (later->visit.pc != o->visit.pc || !later->since_call.hits)
+                continue;
+            later->visit.number = o->visit.number ? o->visit.number - o->since_call.hits + later->since_call.hits : 0;
+            later->since_call.hits = 0;
+        }
+    }
+    tracer_close(t);
+    return is_replayed;
 }
 
 /* Later questions are mostly about nearby events. To go on for at most as many events again doubles the cost at most,
@@ -228,7 +249,11 @@ static void span_get(struct reading *r, uint64_t from, uint64_t until)
     const bool stores = !slow_is_chosen(getenv(SLOW_VARIABLE), "origins");
     span->until = MIN(until, span->process->events);
     span->from = from > until ? INT64_MAX : from; /* Each span has the lasting origins from the start. */
-    if (!stores || !origins_stored_read(r->run.store, span)) {
+    const bool was_stored = stores && origins_stored_read(r->run.store, span);
+    if (was_stored) {
+        r->is_whole = true;
+        r->may_persist = span->is_in_file;
+    } else {
         if (!files_fit(&r->files, span->process))
             return;
         span->from = from;
@@ -237,16 +262,13 @@ static void span_get(struct reading *r, uint64_t from, uint64_t until)
         span_replay(r);
     }
 
-    if (!span->has_counted_returns)
-        returns_want(r, from, until);
-    if (r->replayed.wanted.returns) {
-        returns_want(r, span->from, span->until);
-        span_replay(r);
-        span->has_counted_returns = true;
-    }
+    const bool needs_count = !span->has_counted_returns && has_uncounted_return(&span->origins, from, until);
+    if (needs_count)
+        span->has_counted_returns = returns_count(r);
+    const bool is_new = needs_count ? span->has_counted_returns : !was_stored;
     /* Another machine may find origins where this one lacks the debug information. */
-    if (stores && r->is_whole)
-        origins_stored_write(r->run.store, span, span->origins.count && !r->has_secret);
+    if (stores && r->is_whole && is_new)
+        origins_stored_write(r->run.store, span, span->origins.count && r->may_persist);
 }
 
 void origins_read(struct origins *out, const struct probe_request *r, uint32_t process, uint64_t from, uint64_t until)

@@ -78,7 +78,12 @@ static bool span_find(struct store *s, const char *database, struct origins_span
 
 bool origins_stored_read(struct store *s, struct origins_span *span)
 {
-    return span_find(s, "temp", span) || span_find(s, "main", span);
+    if (!span_find(s, "temp", span) && !span_find(s, "main", span))
+        return false;
+    sqlite3_stmt *st = prepare(s, xasprintf(SELECT, "main"), &(struct row){.span = span});
+    span->is_in_file = st && sqlite3_step(st) == SQLITE_ROW;
+    sqlite3_finalize(st);
+    return true;
 }
 
 /* ---- writing ---- */

@@ -6,7 +6,7 @@
 #include "probe/origins.h"
 #include "util/buffer.h"
 
-#define ORIGINS_VERSION 1 /* Raise it when the same facts get other origins, or when their encoding changes. */
+#define ORIGINS_VERSION 2 /* Raise it when the same facts get other origins, or when their encoding changes. */
 #define ORIGINS_MAKER 48
 
 /* What one replay found in one process: all origins between two events, and the lasting ones before. */
@@ -15,6 +15,7 @@ struct origins_span {
     char maker[ORIGINS_MAKER]; /* the versions, and a digest of the probe files and the process */
     uint64_t from, until;
     bool has_counted_returns; /* A second replay has numbered the visits that the first could not. */
+    bool is_in_file;          /* origins_stored_read has found it in the run's file. */
     struct origins origins;
 };
 

@@ -48,7 +48,7 @@ struct session {
     uint64_t loaded; /* ld.so calls this address after it has mapped a library; 0: no point waits */
     uint64_t from, until;
     struct map returns;  /* addresses that have a point: 1 + the number of calls that will return there */
-    struct map added;    /* 1 + the event before which a call added such a point */
+    struct map added;    /* the struct tracer_visit of the call that has added such a point */
     struct map calls;    /* by task */
     session_skips skips; /* NULL: no hit is skipped */
     struct map plain;    /* meanwhile: the addresses of the sites that may be */
@@ -221,11 +221,6 @@ static void returns_count(struct session *s, uint64_t address, int change)
         return_arm(s, address);
 }
 
-void session_add_return(struct session *s, uint64_t address)
-{
-    returns_count(s, address, 0);
-}
-
 static void calls_set(struct session *s, uint64_t task, struct call *first)
 {
     if (first)
@@ -259,8 +254,8 @@ static void call_push(struct session *s, struct call *c, uint64_t task, const st
 {
     c->next = calls_unwind(s, task, c->depth);
     calls_set(s, task, c);
-    if (s->client->counts_visits && !map_get(&s->returns, c->returns_to))
-        map_put(&s->added, c->returns_to, (void *)(uintptr_t)(h->visit.event + 1));
+    if (s->client->counts_visits && !map_get(&s->returns, c->returns_to) && !points_at(s, c->returns_to, NULL))
+        map_put(&s->added, c->returns_to, xmemdup(&h->visit, sizeof h->visit));
     returns_count(s, c->returns_to, 1);
 }
 
@@ -330,8 +325,11 @@ static enum session_next call_end(struct session *s, struct hit *h, struct drd_e
         after.site = c->point.site;
         after.is_after = true;
         after.call = c;
-        if ((uintptr_t)map_get(&s->added, c->returns_to) > h->visit.event)
+        const struct tracer_visit *first_call = map_get(&s->added, c->returns_to);
+        if (first_call && first_call->event == h->visit.event) {
+            after.since_call = (struct relative_visit){first_call->pc, first_call->number, h->visit.number};
             after.visit.number = 0;
+        }
         after.machine.base = registers[RSP];
         next = s->client->hit(s->client->context, c->point.cookie, &after, e);
         returns_count(s, c->returns_to, -1);
@@ -500,7 +498,7 @@ static void process_forget(struct session *s)
     }
     map_fini(&s->calls);
     map_fini(&s->returns);
-    map_fini(&s->added);
+    map_free(&s->added);
     map_fini(&s->plain);
     s->skips = NULL;
     map_fini(&s->visits.hits);

@@ -38,7 +38,10 @@ struct hit {
     bool is_after;             /* The function has returned, and its results can be read. */
     const struct call *call;   /* the arguments, after the return */
     struct machine machine;    /* machine.stop is NULL in a dry run */
-    struct tracer_visit visit; /* if the client counts visits; see session_add_return */
+    struct tracer_visit visit; /* if the client counts visits */
+    /* A return address gets its point at the first call, and other paths may have led there before. So up to the next
+     * event, its visits have the number 0, and count from that call. */
+    struct relative_visit since_call;
 };
 
 /* An expr_scope's function, with a struct hit as its context. */
@@ -83,9 +86,6 @@ void session_add_all(struct session *s, const struct sites *sites, bool is_after
 typedef bool (*session_filter)(void *context, const struct site *site, const void *cookie);
 /* Removes the sites that `is_removed` accepts, from the next stop on. */
 void session_remove(struct session *s, session_filter is_removed, void *context);
-/* Other paths may have led to a return address before the first call did. So its visits up to the next event have the
- * number 0, unless this has added it at the beginning. */
-void session_add_return(struct session *s, uint64_t address);
 /* Call this before session_add. A site in a library that dlopen(3) loads is then set after the loading, so that it can
  * be a hook. It is lost if the program unloads that library. */
 void session_await_libraries(struct session *s);

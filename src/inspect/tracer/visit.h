@@ -13,6 +13,13 @@ struct tracer_visit {
     size_t number;  /* from 1, since the previous event; 0: there is no visit */
 };
 
+/* A visit of an address whose hits were counted only after a visit of another address, since the same event. */
+struct relative_visit {
+    uint64_t after_pc;
+    size_t after_number; /* of the visit of `after_pc` */
+    size_t hits;         /* since then, from 1; 0: there is no such visit */
+};
+
 struct visit_counter {
     struct map hits; /* by point and pc */
     uint64_t event;
@@ -37,5 +44,8 @@ bool visits_are_equal(const struct tracer_visit *a, const struct tracer_visit *b
 /* Goes to the visit, and removes all points. At a watchpoint it stops after the write. The stop's reason is TRACER_HIT
  * only if the replay has that visit; otherwise the process is at the visit's event. */
 const struct tracer_stop *tracer_goto_visit(struct tracer *t, const struct tracer_visit *visit, struct drd_error *e);
+/* Sets the number of a breakpoint's visit. It stays 0 if the replay lacks the other visit. False: the replay failed. */
+bool tracer_visit_number(struct tracer *t, struct tracer_visit *visit, const struct relative_visit *relative,
+                         struct drd_error *e);
 
 #endif
