@@ -7,13 +7,14 @@
  *   exec      each run of a search starts drd again
  *   memo      each run of a search finds out again what is the same for all of them (util/memo.h)
  *   familiar  a search replays each run of a failure that it has seen before (explore/search.c)
- *   guess     a search learns its probe file from the whole of its first run (guess/series.h)
+ *   guess     a search learns its probe file from the whole of its first run (guess/series.h), and any other run
+ *             from itself (guess/build_guess.h)
  *   trials    each run of a Go test in a search has its own process (explore/go_batch.h)
  *   hooks     each hit of a probe stops the replay for ptrace (tracer/hooks.h)
  *   resident  drd evaluates the probes at each hit, and not the replayed process (probe/resident.h)
  *   origins   each question about a replay probes the run again, to find where its facts were read (probe/origins.h)
- *   reads     probes that drd evaluates keep no copies of memory, search each field again (values/value.h), and read
- *             all of a long log at each change (probe/sample.c); hooks queue no hits (tracer/queue.h)
+ *   reads     probes that drd evaluates keep no copies of memory, bind no fields (values/value.h), and read all of
+ *             a log at each change (probe/sample.c); hooks queue no hits (tracer/queue.h)
  *   answer    drd explain does not use or store a cached answer (cli/explain_answer.h), nor drd why a graph
  *   tracers   each question of a command replays from the start (tracer/keep.h)
  *   waypoints each replay that compares state machines stops at every apply (states/waypoints.c)

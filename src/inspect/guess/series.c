@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "guess/build_guess.h"
 #include "guess/guess.h"
 #include "probe/file.h"
 #include "store/own_probes.h"
@@ -96,7 +97,7 @@ static void lesson_add(struct command *c, const struct probe_request *r)
 {
     char run[PATH_MAX];
     char path[FILE_PATH];
-    if (c->fd < 0 || c->record.lessons == LESSONS || !realpath(store_path(r->store), run))
+    if (c->record.lessons == LESSONS || !realpath(store_path(r->store), run))
         return;
     path_of(c, "run", c->record.lessons, path);
     c->record.lessons += !link(run, path) || !symlink(run, path);
@@ -186,7 +187,7 @@ static struct series_guess first_guess_make(struct command *c, const struct prob
     struct series_guess g = {0};
     if (known->failures < FAILURES_MOST) {
         known->why = (struct drd_error){0};
-        const bool may_be_short = has_passed && c->fd >= 0 && !slow_is_chosen(getenv(SLOW_VARIABLE), "guess");
+        const bool may_be_short = has_passed && !slow_is_chosen(getenv(SLOW_VARIABLE), "guess");
         g = guess_make(c, r, may_be_short, &known->why);
         known->failures += !g.text;
     }
@@ -195,10 +196,34 @@ static struct series_guess first_guess_make(struct command *c, const struct prob
     return g;
 }
 
+/* A search must not depend on the cache, and a failed run would likely need a review. */
+static struct series_guess lone_guess_get(struct command *c, const struct probe_request *r, bool has_passed,
+                                          struct drd_error *e)
+{
+    char name[RAFT_NODE_NAME];
+    if (!probe_guess_struct(r, name, sizeof name))
+        return (struct series_guess){0};
+
+    const uint64_t build = has_passed ? build_guess_key(r) : 0;
+    struct series_guess g = {build_guess_load(build), .runs = 1, .is_borrowed = true, .is_of_build = true};
+    if (g.text)
+        return g;
+    struct drd_error why = {0};
+    g = guess_make(c, r, false, &why);
+    if (g.text)
+        build_guess_store(build, g.text);
+    else
+        *e = why;
+    return g;
+}
+
 struct series_guess guess_series_get(const struct probe_request *r, bool has_passed, struct drd_error *e)
 {
     struct command c;
     command_open(&c, r);
+    if (c.fd < 0)
+        return lone_guess_get(&c, r, has_passed, e);
+
     struct series_guess g = guess_borrow(&c);
     c.record.runs += g.text != NULL;
     if (!g.text) {
@@ -224,6 +249,8 @@ struct series_guess guess_series_review(const struct probe_request *r, unsigned 
     struct series_guess g = *is_reviewed ? (struct series_guess){0} : guess_make(&c, r, false, &(struct drd_error){0});
     /* If the file has changed, the accusation may be gone, and the next one must be reviewed too. */
     *is_reviewed |= !g.text || (old.text && text_is(old.text, g.text));
+    if (c.fd < 0 && g.text)
+        build_guess_store(build_guess_key(r), g.text);
     free(old.text);
     command_close(&c);
     return g;

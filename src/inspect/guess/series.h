@@ -1,5 +1,5 @@
 /* One guess for a series of runs of a command. Each run is checked in a forked process, so the series keeps its files
- * in a directory. Outside a series, each run gets a guess of its own. */
+ * in a directory. Outside a series, the runs of a build share theirs (build_guess.h). */
 #ifndef DRD_GUESS_SERIES_H
 #define DRD_GUESS_SERIES_H
 
@@ -14,6 +14,7 @@ struct series_guess {
     size_t runs;      /* from which it was learned */
     bool is_borrowed; /* The request's run is not one of them, or only its first part is. */
     bool is_short;    /* It has just been learned from that part. */
+    bool is_of_build; /* It was learned from another run of the same build, outside a series. */
 };
 
 /* On failure, `e` says why the run's Raft cannot be read. It stays empty if no program seems to have one.

@@ -54,8 +54,7 @@ void probe_text_node_type(const char *text, char *out, size_t size)
 {
     struct probe_file *f = probe_file_parse(OWN_PROBES_NAME, text, NULL);
     const char *type = f && f->node_type ? f->node_type + strspn(f->node_type, "*&") : "the nodes";
-    const bool is_go =
-        f && f->node_type && f->packages && !strstr(f->package[0], "::") && !probe_file_samples_at_calls(f);
+    const bool is_go = f && probe_file_is_for_go(f);
     snprintf(out, size, "%s%s%s", is_go ? text_base_name(f->package[0]) : "", is_go ? "." : "", type);
     probe_file_free(f);
 }

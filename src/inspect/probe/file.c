@@ -363,6 +363,12 @@ bool probe_file_samples_at_calls(const struct probe_file *f)
     return f->node_name != NULL;
 }
 
+/* A package of Rust is a path, and a file for C or C++ mostly samples at calls. */
+bool probe_file_is_for_go(const struct probe_file *f)
+{
+    return f->node_type && f->packages && !strstr(f->package[0], "::") && !probe_file_samples_at_calls(f);
+}
+
 static void block_fini(struct probe_block *b)
 {
     for (size_t i = 0; i < b->statements; i++) {

@@ -190,6 +190,7 @@ void probe_names_free(struct probe_file *f);
 bool block_is_plain_step(const struct probe_block *b); /* It reads no memory, so the replay may skip its stop. */
 
 bool probe_file_has(const struct probe_file *f, enum probe_word word); /* under any place */
+bool probe_file_is_for_go(const struct probe_file *f);
 bool probe_file_checks_messages(const struct probe_file *f);
 /* No place reads the state of its nodes. Outside Go, probe/call_samples.h then does. */
 bool probe_file_samples_at_calls(const struct probe_file *f);

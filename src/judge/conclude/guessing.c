@@ -15,7 +15,7 @@
 #include "util/text.h"
 #include "verdict/conclusion.h"
 
-#define SHARED_FACT "guess_shared"   /* of the run: "yes" if its guess was learned from several runs */
+#define SHARED_FACT "guess_shared"   /* of the run: "yes" if its guess was learned from other runs too */
 #define PROBLEM_FACT "guess_problem" /* of the run: PROBLEM_VERSION, and why no guess was possible */
 #define PROBLEM_VERSION "1 "         /* Raise it when the guess reads more kinds of Raft. */
 #define ACCUSED_BY_NOTES UINT_MAX    /* differs from all numbers of accusation_of */
@@ -50,15 +50,15 @@ static void problem_store(struct store *s, const struct drd_error *why)
         derived_replace(s, DERIVED_NONE, NULL, 0, PROBLEM_FACT, text, NULL);
 }
 
-static bool guess_apply(struct probe_request r, const struct series_guess *g, struct drd_error *e)
+static bool guess_apply(struct probe_request r, const struct series_guess *g, struct probe_summary *summary,
+                        struct drd_error *e)
 {
-    struct probe_summary summary;
     r.name = OWN_PROBES_GUESS;
     r.text = g->text;
     const bool is_current = store_fact(r.store, PROBED_FACT, NULL, 0) && !probe_is_stale(&r);
-    if (!g->text || (!is_current && !probe_apply(&r, &summary, e)))
+    if (!g->text || (!is_current && !probe_apply(&r, summary, e)))
         return false;
-    derived_replace(r.store, DERIVED_NONE, NULL, 0, SHARED_FACT, g->runs > 1 ? "yes" : "no", NULL);
+    derived_replace(r.store, DERIVED_NONE, NULL, 0, SHARED_FACT, g->runs > 1 || g->is_of_build ? "yes" : "no", NULL);
     return !is_current;
 }
 
@@ -66,7 +66,7 @@ static bool guess_apply(struct probe_request r, const struct series_guess *g, st
 static bool guess_review(const struct probe_request *r, unsigned accusation, struct drd_error *e)
 {
     struct series_guess g = guess_series_review(r, accusation);
-    const bool is_applied = guess_apply(*r, &g, e);
+    const bool is_applied = guess_apply(*r, &g, &(struct probe_summary){0}, e);
     free(g.text);
     return is_applied;
 }
@@ -120,13 +120,15 @@ static bool guess_try(const struct probe_request *r, bool has_passed, struct gue
         return false;
 
     struct series_guess g = guess_series_get(r, has_passed, &state->why);
-    const bool is_applied = guess_apply(*r, &g, &state->why);
+    struct probe_summary summary = {0};
+    const bool is_applied = guess_apply(*r, &g, &summary, &state->why);
     state->is_first_native = is_applied && is_for_native(g.text);
     if (!g.text)
         problem_store(r->store, &state->why);
     free(g.text);
     state->is_borrowed = is_applied && g.is_borrowed;
-    if (is_applied && g.is_short && has_notes(r->store))
+    const bool is_unproven = g.is_short || g.is_of_build;
+    if (is_applied && is_unproven && (has_notes(r->store) || !summary.nodes))
         guess_review(r, ACCUSED_BY_NOTES, NULL);
     return is_applied || (g.is_borrowed && guess_review(r, 0, &state->why));
 }
