@@ -1,6 +1,7 @@
 /* What cli/probe/tracer.sh traces. Every mode calls `visit` a known number of times. Built without PIE, so that nm
  * gives its addresses.
- *   traced_node locks|turns|computes|spins|maps|forks|hangs|visits */
+ *   traced_node locks|turns|computes|spins|maps|unmaps|forks|hangs|visits */
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
@@ -23,7 +24,7 @@ struct {
 
 __attribute__((noinline)) static void visit(long who, long round)
 {
-    visited = (unsigned long)(who << 32 | round);
+    visited = (unsigned long)who << 32 | (unsigned long)round;
 }
 
 __attribute__((noinline)) static long fee(long who, long round)
@@ -121,6 +122,26 @@ static void maps(void)
     }
 }
 
+/* The first argument of `visit` points to memory that changes, disappears and comes back. One of the two files that it
+ * then maps is only data. */
+static void unmaps(void)
+{
+    const size_t page = 4096;
+    long *word = NULL;
+    for (long round = 0; round < 30; round++) {
+        if (round % 10 == 0)
+            word = mmap(word, page, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+        if (round % 10 < 7)
+            *word = 0xabc00 + round;
+        if (round % 10 == 7)
+            munmap(word, page);
+        visit((long)word, round);
+    }
+    const int own = open("/proc/self/exe", O_RDONLY);
+    if (mmap(NULL, page, PROT_READ, MAP_PRIVATE, own, 0) == MAP_FAILED || !dlopen("libm.so.6", RTLD_NOW))
+        exit(2);
+}
+
 static void *hangs(void *who)
 {
     static _Atomic int arrived;
@@ -161,6 +182,8 @@ int main(int argc, char **argv)
     }
     if (!strcmp(mode, "maps"))
         maps();
+    if (!strcmp(mode, "unmaps"))
+        unmaps();
     for (long round = 0; !strcmp(mode, "visits") && round < 20000; round++)
         visit(0, round);
     wait(NULL);

@@ -4,21 +4,23 @@
  *   trace hooks RUN EVENT POINT...   prints the state at each hit of a hook; half of the points are set at a later hit
  *   trace events RUN EVENT           stops at every event from this one on, forwards and then backwards
  *   trace late RUN EVENT             goes back to an event as on a busy machine, and checks that the stop is the same
- *   trace back RUN EVENT POINT...    moves on from the event by hits and steps, and checks that the way back is the
- * same
+ *   trace back RUN EVENT POINT...    moves on from the event by hits and steps, and checks the way back
+ *   trace number RUN EVENT A B       numbers some visits of A by their distance from a visit of B, and checks that
+ *   trace objects RUN EVENT          prints the process's program and libraries
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "tracer/tracer.h"
+#include "tracer/visit.h"
 #include "util/monotonic.h"
 
 #define POINTS_MOST 1024
 #define EVENTS_MOST 150
 #define LATER_HIT 5
 #define ROUNDS 3
+#define FIRST_ARGUMENT 5 /* rdi, as DWARF numbers it */
 #define HITS_PER_ROUND 5
 #define STEPS_PER_ROUND 40
 #define LATE_EVENTS 3     /* before its goal, from which on the tracer is late */
@@ -72,16 +74,19 @@ static bool is_under_ptrace(const struct tracer *t)
 static void hit_print(struct tracer *t, const struct tracer_stop *stop)
 {
     uint8_t floats[TRACER_FLOAT_BYTES];
-    uint64_t xmm0 = 0, code = 0, stack = 0;
+    uint64_t xmm0 = 0, code = 0, stack = 0, pointee = 0;
     tracer_float_registers(t, stop->tid, floats);
     memcpy(&xmm0, floats + 160, sizeof xmm0);
     tracer_read(t, stop->registers.value[TRACER_PC], &code, sizeof code);
     tracer_read(t, stop->registers.value[TRACER_SP], &stack, sizeof stack);
+    if (!stop->hit[0])
+        tracer_read(t, stop->registers.value[FIRST_ARGUMENT], &pointee, sizeof pointee);
 
     printf("point %zu event %" PRIu64 " thread %u %u", stop->hit[0], stop->event, stop->thread, stop->tid);
     for (size_t i = 0; i < REPLAY_REGISTERS; i++)
         printf(" %" PRIx64, stop->registers.value[i]);
-    printf(" %" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 "\n", stop->registers.flags, xmm0, code, stack);
+    printf(" %" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64, stop->registers.flags, xmm0, code, stack);
+    printf(" pointee %" PRIx64 "\n", pointee);
 }
 
 /* The method of the last hit goes to stderr, so that the output of both methods can be compared. */
@@ -223,6 +228,37 @@ static int check_way_back(struct tracer *t, uint64_t event)
     return 0;
 }
 
+/* The program must reach B and then A several times between two events. */
+static int visits_number(struct tracer *t)
+{
+    struct visit_counter counter = {0};
+    struct tracer_visit seen[2 * HITS_PER_ROUND];
+    for (size_t i = 0; i < sizeof seen / sizeof *seen; i++) {
+        const struct tracer_stop *stop = must(tracer_continue(t, TRACER_NO_EVENT, &error));
+        seen[i] = visit_count(&counter, point[stop->hit[0]], stop);
+    }
+    map_fini(&counter.hits);
+
+    const struct tracer_visit *last = &seen[2 * HITS_PER_ROUND - 1];
+    for (size_t hits = 1; hits <= HITS_PER_ROUND; hits++) {
+        const struct tracer_visit *other = last + 1 - 2 * hits;
+        struct tracer_visit found = {last->point, last->pc, .event = last->event};
+        if (!tracer_visit_number(t, &found, &(struct relative_visit){other->pc, other->number, hits}, &error))
+            must(NULL);
+        printf("%zu ", found.number);
+    }
+    printf("of %zu\n", last->number);
+    return 0;
+}
+
+static int objects_list(struct tracer *t)
+{
+    const struct tracer_object *object;
+    for (size_t i = 0, count = tracer_objects(t, &object); i < count; i++)
+        puts(object[i].path);
+    return 0;
+}
+
 static int trace(struct tracer *t, const char *mode, uint64_t event)
 {
     if (!strcmp(mode, "hooks"))
@@ -231,6 +267,10 @@ static int trace(struct tracer *t, const char *mode, uint64_t event)
         must(NULL);
     if (!strcmp(mode, "hits"))
         return count_hits(t);
+    if (!strcmp(mode, "number"))
+        return visits_number(t);
+    if (!strcmp(mode, "objects"))
+        return objects_list(t);
     if (!strcmp(mode, "late"))
         return visit_late(t, event);
     return strcmp(mode, "events") ? check_way_back(t, event) : visit_events(t, event);

@@ -117,7 +117,8 @@ static enum session_next search_hit(void *context, void *cookie, struct hit *h, 
     bool holds = !s->condition;
     (void)cookie;
     (void)e;
-    if (!holds && (!expr_truth(s->condition, h->reader, &(struct expr_scope){hit_find, .context = h}, &holds) || !holds))
+    if (!holds &&
+        (!expr_truth(s->condition, h->reader, &(struct expr_scope){hit_find, .context = h}, &holds) || !holds))
         return SESSION_GO_ON;
     if (!home_read(s, h, &seen))
         return SESSION_GO_ON;

@@ -122,8 +122,9 @@ static bool element_read(const struct scan *s, int64_t position, struct value *o
 static int64_t entry_number(const struct scan *s, const struct expr *x, struct value element)
 {
     uint64_t number;
-    return x && expr_number(x, s->reader, &(struct expr_scope){entry_find, .context = &element}, &number) ? (int64_t)number
-                                                                                               : MISSING;
+    return x && expr_number(x, s->reader, &(struct expr_scope){entry_find, .context = &element}, &number)
+               ? (int64_t)number
+               : MISSING;
 }
 
 static struct slot slot_read(struct scan *s, int64_t position)

@@ -125,7 +125,8 @@ static bool point_fits(const struct point *p, struct program *program, bool is_a
     for (size_t i = 0; fits && i < p->sites.count; i++) {
         struct hit h = {.reader = r, .program = program, .site = &p->sites.site[i], .is_after = is_after};
         struct value v;
-        fits = expr_eval(p->node, r, &(struct expr_scope){hit_find, .context = &h}, &v) && value_deref(r, v, &v) && v.type;
+        fits =
+            expr_eval(p->node, r, &(struct expr_scope){hit_find, .context = &h}, &v) && value_deref(r, v, &v) && v.type;
         fits = fits && (!i || v.type->size == size) && (!is_after || h.site->can_return);
         size = fits ? v.type->size : 0;
     }

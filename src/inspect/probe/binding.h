@@ -53,7 +53,7 @@ struct binding {
         uint64_t number;
         char name[RAFT_NODE_NAME];
     } number_name[NUMBER_NAMES]; /* what action_name has made of ids and roles */
-    struct life *abandoned; /* groups and tests that are no longer checked; an empty group stands for all */
+    struct life *abandoned;      /* groups and tests that are no longer checked; an empty group stands for all */
     size_t abandonments;
     uint64_t stops, progress; /* see stop_count */
 };

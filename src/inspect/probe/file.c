@@ -87,7 +87,8 @@ static bool values_parse(struct probe_file *f, struct statement *s, const char *
                      words[s->word].most);
 }
 
-static bool statement_parse(struct probe_file *f, struct statement *s, const char *at, bool is_in_node, struct drd_error *e)
+static bool statement_parse(struct probe_file *f, struct statement *s, const char *at, bool is_in_node,
+                            struct drd_error *e)
 {
     const char *names[WORDS];
     for (size_t i = 0; i < WORDS; i++)

@@ -156,8 +156,8 @@ struct probe_file {
     size_t states;
     char **package;
     size_t packages;
-    char *node_name, *node_type; /* Without a type, the node is a global variable. */
-    struct map names;                                    /* struct probe_name by its key */
+    char *node_name, *node_type;                          /* Without a type, the node is a global variable. */
+    struct map names;                                     /* struct probe_name by its key */
     const struct probe_name *entry_element, *entry_index; /* `e` and `i` */
     struct probe_block node;
     struct probe_block *place;

@@ -51,7 +51,8 @@ static bool has_plain_indexes(struct scope *s, const char *operand)
         const char *text = ++at;
         struct expr *x = expr_parse(&text, NULL);
         uint64_t index = 0;
-        const bool is_number = x && expr_number(x, s->hit.reader, &(struct expr_scope){scope_find, .context = s}, &index);
+        const bool is_number =
+            x && expr_number(x, s->hit.reader, &(struct expr_scope){scope_find, .context = s}, &index);
         expr_free(x);
         if (is_number && (int64_t)index < 0)
             return false;

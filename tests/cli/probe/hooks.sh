@@ -7,6 +7,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
 trace=$1/tests/tools/trace
 node=$1/tests/nodes/traced_node
+process=n@1
 computing=$1/tests/nodes/computing
 [ "$(uname -m)" = x86_64 ] || { echo "only x86-64 has hooks"; exit 77; }
 
@@ -29,11 +30,11 @@ instructions() {
 same() {
     method=$1 run=$2
     shift 2
-    expect 0 "$trace" hooks "$run" n@1 "$@"
+    expect 0 "$trace" hooks "$run" "$process" "$@"
     mv out hooks.out
     [ "$method" != any ] || grep -q 'by hooks' err || return 0
     [ "$method" = any ] || grep -q "by $method" err || wrong "$run: not by $method"
-    expect 0 env DRD_SLOW=hooks "$trace" hooks "$run" n@1 "$@"
+    expect 0 env DRD_SLOW=hooks "$trace" hooks "$run" "$process" "$@"
     grep -q 'by ptrace' err || wrong "$run: DRD_SLOW has no effect"
     [ "$method" != any ] || sed -i 's/\(thread [0-9]* [0-9]*\).*/\1/' out hooks.out
     cmp -s out hooks.out || wrong "$run: the hits differ: $(diff out hooks.out | head -n 4)"
@@ -59,4 +60,13 @@ DRD_NODE=n "$drd" simulate --plan held.plan -o held.drd -- "$node" locks >/dev/n
     DRD_NODE=n "$drd" record -o urgent.drd -- "$computing" urgent >/dev/null 2>err
     same any urgent.drd $(instructions "$computing" sample_take)
 }
+
+# The process copies what drd has read before. Such a copy is never stale, and missing memory does not end the hooks.
+DRD_NODE=n "$drd" simulate -o unmaps.drd -- "$node" unmaps >/dev/null 2>err
+same hooks unmaps.drd "$(address "$node" visit)"
+[ "$(grep -c 'pointee abc' out) $(grep -c 'pointee 0$' out)" = '21 9' ] || wrong "other values were read"
+
+DRD_NODE=n "$drd" simulate -o forks.drd -- "$node" forks >/dev/null 2>err
+process=$("$drd" log forks.drd --kind clock_nanosleep | sed -n '$s/ .*//p')
+same hooks forks.drd "$(address "$node" visit)" "$(address "$node" fee)"
 leave

@@ -22,14 +22,18 @@ explains() {
 explains 0 0 '.verdict.status == "none" and .cause.class == null and (.clusters | length) == 4' twice twice
 
 # Steps that change nothing are skipped, and no fact is lost by that.
-"$drd" log --all run.drd >skipping
-expect 0 env DRD_SLOW=reads "$drd" explain unread.drd
-"$drd" log --all unread.drd | cmp -s - skipping || wrong "stops give other facts"
+skips_lose_nothing() {
+    "$drd" log --all run.drd >skipping
+    expect 0 env DRD_SLOW=reads,hooks "$drd" explain --no-source unread.drd
+    "$drd" log --all unread.drd | cmp -s - skipping || wrong "stops give other facts"
+}
+skips_lose_nothing
 
 explains 0 2 '.outcome == "passed" and .cause.class == null' leaves
 says 'leads the same term without an election'
 
 explains 0 0 '.diagnostic.class == "T10" and (.diagnostic.title | test("^n3.* index 2"))' twice damaged
+skips_lose_nothing # The old entry has changed in place.
 
 explains 1 0 '.outcome == "failed" and (.logs.seen | length) == 3' isolated
 expect 0 "$drd" explain run.drd

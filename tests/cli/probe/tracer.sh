@@ -27,7 +27,7 @@ cp "$drd" "$1/drd_loader" "$1/libdrd_shim.so" stripped
 strip stripped/drd_loader
 drd=$PWD/stripped/drd
 
-for mode in locks turns computes spins maps forks hangs; do
+for mode in locks turns computes spins maps unmaps forks hangs visits; do
     DRD_NODE=n "$drd" record -o $mode.drd -- "$node" $mode >/dev/null 2>err || true
 done
 "$drd" simulate -o simulated.drd -- env DRD_NODE=n "$node" locks >/dev/null 2>err
@@ -45,6 +45,13 @@ for name in fee main; do
     # shellcheck disable=SC2046
     prints '^ended at' hits locks.drd n@1 $(objdump -d --disassemble=$name "$node" | sed -n 's/^ *\([0-9a-f]*\):\t.*\t.*/\1/p')
 done
+
+# A file that is mapped as data is no second copy of the program.
+prints '/libm.so' objects unmaps.drd n@1
+[ "$(grep -c traced_node out)" = 1 ] || wrong "the objects are: $(cat out)"
+
+second=$(objdump -d --disassemble=visit "$node" | sed -n 's/^ *\([0-9a-f]*\):\t.*\t.*/\1/p' | sed -n 2p)
+prints '^5 5 5 5 5 of 5$' number visits.drd n@1 "$second" "$visit"
 
 prints '^150 events' events turns.drd n@1
 prints ' events$' events spins.drd n@1

@@ -6,6 +6,7 @@
 #include "lib/check.h"
 #include "probe/file.h"
 #include "probe/rows.h"
+#include "util/alloc.h"
 #include "util/textfile.h"
 
 static bool no_names(void *context, struct reader *r, const char *name, struct value *out)
@@ -58,6 +59,68 @@ static void expressions_have_their_values(void **state)
         expr_free(x);
         reader_reset(r);
     }
+    free(r);
+}
+
+static size_t own_memory(void *context, uint64_t address, void *to, size_t size)
+{
+    (void)context;
+    memcpy(to, (const void *)(uintptr_t)address, size);
+    return size;
+}
+
+static bool root_find(void *root, struct reader *r, const char *name, struct value *out)
+{
+    (void)r, (void)name;
+    *out = *(struct value *)root;
+    return true;
+}
+
+/* A struct of two numbers. */
+static struct type *pair_make(struct types *all, const char *first, const char *second)
+{
+    struct type *t = type_make(all, TYPE_STRUCT, "pair", 2 * sizeof(uint64_t));
+    *ARRAY_ADD(t->field, t->fields) = (struct type_field){strdup(first), 0, .type = &type_uint};
+    *ARRAY_ADD(t->field, t->fields) = (struct type_field){strdup(second), sizeof(uint64_t), .type = &type_uint};
+    return t;
+}
+
+/* The first evaluation binds the field, and the second uses that. Returns 0 for nil. */
+static uint64_t evaluate_twice(const struct expr *x, struct reader *r, struct value root)
+{
+    uint64_t number[2] = {0};
+    for (size_t i = 0; i < 2; i++) {
+        if (!expr_number(x, r, &(struct expr_scope){root_find, .context = &root}, &number[i]))
+            assert_int_equal(r->problem, PROBLEM_NIL);
+    }
+    assert_int_equal(number[0], number[1]);
+    return number[0];
+}
+
+/* A shipped file serves one program after another, and a later type may have the address of an earlier one. */
+static void a_bound_field_follows_its_type(void **state)
+{
+    static _Alignas(READER_LINE) const uint64_t pair[READER_LINE / sizeof(uint64_t)] = {11, 22};
+    static const struct {
+        const char *first, *second;
+        uint64_t term;
+    } rows[] = {{"term", "vote", 11}, {"vote", "term", 22}, {"vote", "role", 33}, {"term", "role", 11}};
+    struct expr *x = expr_parse(&(const char *){"n.term | 33"}, NULL);
+    struct reader *r = calloc(1, sizeof *r);
+    (void)state;
+    r->read = own_memory;
+    for (size_t i = 0; i < 2 * sizeof rows / sizeof *rows; i++) {
+        const size_t row = i % (sizeof rows / sizeof *rows);
+        struct types all = {0};
+        struct type *t = pair_make(&all, rows[row].first, rows[row].second), *pointer = type_pointer_to(&all, t);
+        const struct value root = i == row ? value_at(t, (uintptr_t)pair) : value_number(r, pointer, (uintptr_t)pair);
+        assert_int_equal(evaluate_twice(x, r, root), rows[row].term);
+        if (root.type == pointer)
+            assert_int_equal(evaluate_twice(x, r, value_number(r, pointer, 0)), 0);
+        types_fini(&all);
+        reader_reset(r);
+    }
+    expr_free(x);
     free(r);
 }
 
@@ -143,11 +206,9 @@ static void faults_are_read_or_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(expressions_have_their_values),
-        cmocka_unit_test(deep_nesting_is_refused),
-        cmocka_unit_test(shipped_files_parse),
-        cmocka_unit_test(faults_are_read_or_refused),
-        cmocka_unit_test(damaged_files_parse_or_get_a_message),
+        cmocka_unit_test(expressions_have_their_values), cmocka_unit_test(a_bound_field_follows_its_type),
+        cmocka_unit_test(deep_nesting_is_refused),       cmocka_unit_test(shipped_files_parse),
+        cmocka_unit_test(faults_are_read_or_refused),    cmocka_unit_test(damaged_files_parse_or_get_a_message),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
