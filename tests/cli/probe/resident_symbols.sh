@@ -14,7 +14,7 @@ debug_information='
     dwarf_getsrcfiles dwarf_getsrclines dwarf_hasattr dwarf_haspc dwarf_lineaddr dwarf_linebeginstatement dwarf_lineno
     dwarf_lineprologueend dwarf_linesrc dwarf_onesrcline dwarf_peel_type dwarf_ranges dwarf_siblingof dwarf_srclang
     dwarf_tag elf_begin elf_end elf_getdata elf_nextscn elf_strptr elf_version gelf_getshdr gelf_getsym scopes_body
-    dwarf_getalt elf_getscn
+    dwarf_getalt elf_getscn gelf_fsize
     dwarf_decl_file dwarf_dieoffset dwarf_getlocations dwarf_lowpc instruction_read scopes_directory scopes_find unit_owner'
 # Only a test in another language than Go has a suite, or sets a node's fields.
 native_tests='
