@@ -228,6 +228,7 @@ struct spool_run {
  * open as descriptor REPLAY_FD. A forked child opens its own file in DIR; if there is none, fork only pretends.
  * The first page of the file is struct replay_file, shared with the driver; the stream follows. */
 #define REPLAY_FD 1000
+#define REPLAY_FD_END (REPLAY_FD + 20) /* the first that a replay never needs for itself */
 #define REPLAY_MAGIC 0x59414c5045524452ull
 #define REPLAY_HEADER 8192
 #ifdef __aarch64__

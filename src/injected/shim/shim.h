@@ -48,6 +48,8 @@
 #define MAILBOX_BASE ((void *)0x7eb900000000)
 #define EXEC_BASE ((void *)0x7eb700000000)
 #define COMMON_BASE ((void *)0x7eb600000000)
+#define MAPPINGS_BASE 0x7eb800000000ul /* for table_enlarge */
+#define OBJECTS_BASE 0x7eb880000000ul
 #define LINKING_BASE ((uint8_t *)0x7eb000180000)
 #define REPLAY_BASE ((void *)(STREAM_BASE - REPLAY_HEADER))
 /* Where the answer to an intercepted call comes from. */
@@ -423,6 +425,7 @@ bool written_by_failure(const struct call *call, long result); /* a call that fa
 /* baton.c: one thread at a time */
 extern volatile uint32_t baton_threads;  /* threads of this process that are alive */
 extern volatile uint32_t baton_serving;
+extern uint32_t baton_next;              /* ticket */
 static inline bool baton_is_asked(void)  /* the turn has lasted: the holder gives way where a replay finds it */
 {
     return long_way & LONG_WAY_TURN_ENDS;
@@ -430,21 +433,36 @@ static inline bool baton_is_asked(void)  /* the turn has lasted: the holder give
 void baton_init(void);
 void baton_acquire(void);
 void baton_release(void);
-void baton_release_to_wait(const struct call *call); /* the same around a wait of the program: these two notice starvation */
-void baton_acquire_after_wait(const struct call *call, long result);
+void baton_call_up(void);                /* before a turn ends otherwise than by baton_release */
 void baton_yield(void);                  /* let one waiting thread go first */
 bool baton_may_yield(void);              /* that would not return at once */
 bool baton_is_free(void);                /* so it is */
+bool baton_wanted(void);                 /* does somebody wait for the baton that this thread holds? */
+void baton_open(void);                   /* nobody waits any more: recording is over */
+
+/* starving.c */
+void starving_forked(void);
+void baton_release_to_wait(const struct call *call); /* around a wait of the program: these two notice starvation */
+void baton_acquire_after_wait(const struct call *call, long result);
 long baton_wake(const struct call *call); /* makes a call for which futex_wakes is true */
 void baton_note_starving(void);          /* This thread seems to wait for what another one does not let go. */
 bool baton_has_seen_starving(void);      /* since this was last asked */
 void baton_turn_point(void);             /* as baton_yield, but now and then a little later */
-bool baton_wanted(void);                 /* does somebody wait for the baton that this thread holds? */
-void baton_open(void);                   /* nobody waits any more: recording is over */
-void baton_wait_turn(void);              /* trace: until the stream says that this thread runs */
+
+/* baton_trace.c */
+void baton_wait_turn(void); /* until the stream says that this thread runs */
 void baton_give_turn(uint32_t thread);
-void baton_turns_end(void);              /* trace: nobody waits for his turn any more */
+void baton_bequeath_turn(uint32_t thread); /* before shim_thread_exit gives it the turn */
+void baton_turns_end(void);                /* No thread waits for its turn any more. */
 extern volatile uint32_t baton_turn;
+
+/* bells.c. `longest` is in ns, and 0 means no limit. */
+bool word_wait(volatile uint32_t *word, uint32_t value, uint32_t bits, uint64_t longest); /* False: the time is over. */
+void word_wake(volatile uint32_t *word, uint32_t bits);
+uint32_t bell_listen(uint32_t number); /* Call this before the test of what bell_wait is to wait for. */
+void bell_wait(uint32_t number, uint32_t heard, uint64_t longest);
+void bell_ring(uint32_t number);
+void bells_ring(void);
 
 /* file_wait.c: file calls keep the baton unless they last */
 bool file_wait_covers(const struct call *call);
@@ -664,7 +682,11 @@ struct mapping {
     bool is_looked_at;
     bool is_writable;
 };
-extern struct mapping mapping_table[];
+#define MAPPED_FIRST 1024 /* mappings or objects that need no further memory */
+#define MAPPED_MOST 65536 /* Linux allows a process fewer mappings, unless vm.max_map_count was raised. */
+/* Copies a full table of MAPPED_FIRST rows to this place, which then has room for MAPPED_MOST. NULL: no memory. */
+void *table_enlarge(const void *table, size_t row_size, uintptr_t place);
+extern struct mapping *mapping_table;
 extern unsigned mapping_count;
 void mapped_writer_add(uint64_t device, uint64_t inode);       /* of this file, without mapping it */
 void mapped_content_note(uint32_t object, uint64_t offset, const void *data, size_t length);

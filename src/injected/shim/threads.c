@@ -212,9 +212,13 @@ long thread_exit(struct call *call)
     __atomic_fetch_sub(&baton_threads, 1, __ATOMIC_SEQ_CST);
     loader_thread_end(NULL);
     const int status = (int)call->arg[0]; /* of the last thread it is that of the process */
-    if (shim_world == WORLD_TRACE)
-        shim_thread_exit(&baton_turn, trace_next_thread(), word, status);
+    if (shim_world == WORLD_TRACE) {
+        const uint32_t next = trace_next_thread();
+        baton_bequeath_turn(next);
+        shim_thread_exit(&baton_turn, next, word, status);
+    }
     if (simulated)
         simulated_leave(word);
+    baton_call_up();
     shim_thread_exit(&baton_serving, baton_serving + 1, word, status);
 }
