@@ -13,13 +13,13 @@
 
 #include "shim/descriptors.h"
 
-#define MAPPED_MOST 1024 /* mappings; of more, the oldest are taken to be gone */
 #define BLOCK 65536ul
 #define APART_MIN (1l << 20)  /* bytes: a sparse file of this length is written down piece by piece */
 #define OWN_MEMORY UINT32_MAX /* object: the memory of this process, open as a file */
 #define SEGMENTS UINT64_MAX   /* device: System V segments, by their number */
 
-struct mapping mapping_table[MAPPED_MOST] LARGE;
+static struct mapping first_mappings[MAPPED_FIRST] LARGE;
+struct mapping *mapping_table = first_mappings;
 unsigned mapping_count OFTEN;
 static unsigned mapping_next;
 static uint32_t objects_named;
@@ -36,6 +36,23 @@ static uint32_t object_find(uint64_t device, uint64_t inode)
     return 0;
 }
 
+void *table_enlarge(const void *table, size_t row_size, uintptr_t place)
+{
+    const int flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED;
+    if (RAW(SYS_mmap, place, MAPPED_MOST * row_size, PROT_READ | PROT_WRITE, flags, -1, 0) != (long)place)
+        return NULL;
+    return memcpy((void *)place, table, MAPPED_FIRST * row_size);
+}
+
+/* A mapping that is unmapped in parts stays in the table. So if the table is full, the oldest are taken to be gone. */
+static unsigned mapping_place(void)
+{
+    if (mapping_count == MAPPED_FIRST && mapping_table == first_mappings)
+        mapping_table = table_enlarge(first_mappings, sizeof *mapping_table, MAPPINGS_BASE) ?: first_mappings;
+    const unsigned room = mapping_table == first_mappings ? MAPPED_FIRST : MAPPED_MOST;
+    return mapping_count < room ? mapping_count++ : mapping_next++ % room;
+}
+
 /* Returns its object, which gets a number if it has none. */
 static uint32_t mapping_add(struct mapping m, bool is_shared)
 {
@@ -43,7 +60,7 @@ static uint32_t mapping_add(struct mapping m, bool is_shared)
         m.object = ++objects_named;
         generation++;
     }
-    unsigned i = mapping_count < MAPPED_MOST ? mapping_count++ : mapping_next++ % MAPPED_MOST;
+    const unsigned i = mapping_place();
     mapping_table[i] = m;
     if (is_shared)
         common_mapped(&mapping_table[i]);

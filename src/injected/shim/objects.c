@@ -1,6 +1,6 @@
 /* Files, memfds and segments that the program had mapped, in a replay: a memfd for each, which is mapped wherever the
  * program had it. What others wrote to them comes from the record (mapped.c). Descriptors of the program are none of
- * this process, so there is room.
+ * this process, so only the hard RLIMIT_NOFILE limits their number.
  *
  * A forked child gets copies: both go on at once, and neither may see what the other does at another moment than when
  * it was recorded. */
@@ -10,7 +10,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#define OBJECTS_MOST 900 /* the replay's own descriptors begin at REPLAY_FD */
+#define LOW_DESCRIPTORS 900 /* Those from here to REPLAY_FD_END stay free for the replay itself. */
 #define NAME "/memfd:drd "
 #define PAGE 4096ul
 #define PAGES_AT_ONCE 512
@@ -24,29 +24,40 @@ static struct object {
     bool is_shared; /* it was mapped so: stores of the program are in it */
     bool is_common; /* with a process that was forked: before it changes, it is copied */
     bool is_mapped;
-} object[OBJECTS_MOST] LARGE;
+} first_objects[MAPPED_FIRST] LARGE;
+static struct object *object = first_objects;
 static unsigned object_count;
+static unsigned sweep_at = LOW_DESCRIPTORS; /* objects */
 
 /* ---- those that are no longer mapped ---- */
 
+/* Neighbours in memory were mostly mapped one after the other, so the search begins at the latest match. */
 static void mapped_mark(const struct map_line *line, void *context)
 {
-    (void)context;
-    for (unsigned i = 0; i < object_count && text_starts(line->name, NAME); i++)
-        object[i].is_mapped |= object[i].inode == line->inode;
+    unsigned *latest = context;
+    for (unsigned tried = 0; tried <= object_count && object_count && text_starts(line->name, NAME); tried++) {
+        const unsigned distance = (tried + 1) / 2;
+        const unsigned i = (tried % 2 ? *latest + distance : *latest + object_count - distance) % object_count;
+        if (object[i].inode == line->inode) {
+            object[i].is_mapped = true;
+            *latest = i;
+            return;
+        }
+    }
 }
 
 static void sweep(void)
 {
     for (unsigned i = 0; i < object_count; i++)
         object[i].is_mapped = false;
-    maps_each(mapped_mark, NULL);
+    maps_each(mapped_mark, &(unsigned){0});
     for (unsigned i = object_count; i-- > 0;) {
         if (object[i].is_mapped)
             continue;
         RAW(SYS_close, object[i].fd);
         object[i] = object[--object_count];
     }
+    sweep_at = 2 * object_count < LOW_DESCRIPTORS ? LOW_DESCRIPTORS : 2 * object_count;
 }
 
 /* ---- making and changing ---- */
@@ -55,6 +66,11 @@ static bool memory_file(struct object *o)
 {
     struct stat st;
     long fd = RAW(SYS_memfd_create, "drd", 1 /* MFD_CLOEXEC */);
+    if (fd >= LOW_DESCRIPTORS) {
+        const long high = RAW(SYS_fcntl, fd, F_DUPFD_CLOEXEC, REPLAY_FD_END);
+        RAW(SYS_close, fd);
+        fd = high;
+    }
     if (fd < 0 || RAW(SYS_fstat, fd, &st))
         return false;
     o->fd = (int)fd;
@@ -70,15 +86,24 @@ static struct object *object_find(uint32_t number)
     return NULL;
 }
 
-static struct object *object_add(uint32_t number)
+static struct object *object_try(uint32_t number)
 {
     struct object new = {.number = number};
-    if (object_count >= OBJECTS_MOST - 1)
-        sweep();
-    if (object_count == OBJECTS_MOST || !memory_file(&new))
+    if (object_count == MAPPED_FIRST && object == first_objects)
+        object = table_enlarge(first_objects, sizeof *object, OBJECTS_BASE) ?: first_objects;
+    if (object_count == (object == first_objects ? MAPPED_FIRST : MAPPED_MOST) || !memory_file(&new))
         return NULL;
     object[object_count] = new;
     return &object[object_count++];
+}
+
+static struct object *object_add(uint32_t number)
+{
+    struct object *o = object_count < sweep_at ? object_try(number) : NULL;
+    if (o)
+        return o;
+    sweep();
+    return object_try(number);
 }
 
 bool object_write(int fd, const uint8_t *data, size_t length, uint64_t offset)
@@ -198,7 +223,8 @@ struct object_next object_take(uint8_t *fields, uint64_t from, uint64_t length)
     if (!number)
         return (struct object_next){.fd = -1, .size = size, .is_anonymous = true};
     if (!o && !(o = object_add(number)))
-        trace_failed("too many mapped files", number, object_count);
+        trace_failed("too many mapped files; a replay needs a descriptor for each, so raise `ulimit -Hn`", number,
+                     object_count);
     if (o->is_common)
         must_own(o);
     RAW(SYS_ftruncate, o->fd, size);

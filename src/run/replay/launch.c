@@ -72,13 +72,11 @@ char **launch_argv(const struct manifest *m)
 static bool set_limits(const struct manifest *m, struct launch_failure *failure)
 {
     struct rlimit files, stack;
-    if (!getrlimit(RLIMIT_NOFILE, &files) && files.rlim_cur < FD_SPARE + 16) {
-        files.rlim_cur = FD_SPARE + 16;
-        if (files.rlim_max < files.rlim_cur)
-            files.rlim_max = files.rlim_cur;
+    if (!getrlimit(RLIMIT_NOFILE, &files)) { /* The shim keeps a descriptor for each mapped file. */
+        files.rlim_cur = files.rlim_max = files.rlim_max < REPLAY_FD_END ? REPLAY_FD_END : files.rlim_max;
         if (setrlimit(RLIMIT_NOFILE, &files)) {
             failure->number = errno;
-            snprintf(failure->what, sizeof failure->what, "descriptors up to %d are needed (ulimit -n)", FD_SPARE + 16);
+            snprintf(failure->what, sizeof failure->what, "descriptors up to %d are needed (ulimit -n)", REPLAY_FD_END);
             return false;
         }
     }
