@@ -9,8 +9,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define SPEAKERS_MOST 4096
-#define SPEAKERS_INSIDE 128 /* of one process: bytes may name as many as they like */
+#define SPEAKERS_MOST UINT16_MAX /* as many as the model has nodes */
 
 /* A `self` of NULL matches any speaker of the process. */
 static struct raft_speaker *speaker_find(const struct raft_groups *g, uint32_t process, const char *self)
@@ -27,18 +26,10 @@ bool raft_groups_has(const struct raft_groups *g, uint32_t process)
     return speaker_find(g, process, NULL) != NULL;
 }
 
-static size_t speakers_inside(const struct raft_groups *g, uint32_t process)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < g->speakers; i++)
-        count += g->speaker[i].process == process;
-    return count;
-}
-
 static struct raft_speaker *speaker_make(struct raft_groups *g, uint32_t process, const char *self)
 {
     struct raft_speaker *s = speaker_find(g, process, self);
-    if (s || g->speakers == SPEAKERS_MOST || speakers_inside(g, process) == SPEAKERS_INSIDE)
+    if (s || g->speakers == SPEAKERS_MOST)
         return s;
 
     struct raft_speaker made = {.process = process, .group = (uint32_t)g->speakers + 1, .cluster = SIZE_MAX};

@@ -136,7 +136,7 @@ void raft_model_processes(struct raft_model *m, const struct store_process *proc
 bool raft_model_is_whole(const struct raft_model *m, struct drd_error *e)
 {
     return !m->is_full || error_set(e, DRD_EXIT_CANNOT,
-                                    "more than %u nodes or processes, which is the most that DRD supports", UINT16_MAX);
+                                    "more than %u nodes, ids or processes, which is the most that DRD supports", UINT16_MAX);
 }
 
 /* The process of the fact; one that was not told of gets a name of its own. */

@@ -7,10 +7,7 @@
 #include "util/search.h"
 #include "util/text.h"
 
-/* Bounds against hostile or confused input; a cluster has neither so many leaders in a term nor so many members. */
-#define TERM_LEADERS 16
-#define TERM_VOTES 256
-#define CLUSTER_PEERS 1024
+#define TERM_LEADERS 16 /* Two are already a violation. */
 
 static size_t term_place(const struct raft_cluster *c, uint64_t term)
 {
@@ -119,10 +116,12 @@ static struct raft_peer *peer_make(struct step *s, const char *id)
 {
     struct raft_cluster *c = s->cluster;
     struct raft_peer *peer = raft_cluster_peer(c, id);
-    if (peer || c->peers == CLUSTER_PEERS)
+    if (peer)
         return peer;
-    peer = ARRAY_ADD(c->peer, c->peers);
-    *peer = (struct raft_peer){.node = -1};
+    peer = model_element_add(s->model, (void **)&c->peer, &c->peers, sizeof *peer);
+    if (!peer)
+        return NULL;
+    peer->node = -1;
     snprintf(peer->id, sizeof peer->id, "%s", id);
     return peer;
 }
@@ -163,9 +162,11 @@ static bool vote_known(const struct step *s, const struct raft_term *t, const ch
 void term_vote(struct step *s, uint64_t term, const char *candidate)
 {
     struct raft_term *t = term ? term_make(s->cluster, term) : NULL;
-    if (!t || t->votes == TERM_VOTES || vote_known(s, t, candidate))
+    if (!t || vote_known(s, t, candidate))
         return;
-    struct raft_vote *vote = ARRAY_ADD(t->vote, t->votes);
+    struct raft_vote *vote = model_element_add(s->model, (void **)&t->vote, &t->votes, sizeof *vote);
+    if (!vote)
+        return;
     vote->witness = step_witness(s, s->fact->kind == RAFT_FACT_SENT ? RAFT_HOW_SENT : RAFT_HOW_STATED, true);
     vote->incarnation = s->node->incarnation;
     vote->is_transfer = s->node->book.transferred == term;
