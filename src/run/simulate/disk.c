@@ -218,7 +218,7 @@ void disk_under_way(struct machine *m, struct process *p, uint64_t context, cons
     struct iocb c;
     struct iovec mine = {&c, sizeof c}, theirs = {(void *)(uintptr_t)event->obj, sizeof c};
     bool read = process_vm_readv(p->real, &mine, 1, &theirs, 1, 0) == sizeof c;
-    if (read && c.aio_flags & IOCB_FLAG_RESFD && c.aio_resfd < DESCRIPTORS && (o->tells = p->descriptors->at[c.aio_resfd].file))
+    if (read && c.aio_flags & IOCB_FLAG_RESFD && (o->tells = descriptor_file(p->descriptors, c.aio_resfd)))
         o->tells->references++;
     operation_put(m, o);
 }

@@ -1,4 +1,4 @@
-/* Descriptors and open files, and the calls that move data. Sources: open(2), read(2), readv(2), dup(2), fcntl(2). */
+/* Open files, and the calls that move data. Sources: open(2), read(2), readv(2), dup(2), fcntl(2). */
 #include "simulate/answer.h"
 #include "simulate/interfaces.h"
 #include "simulate/machine.h"
@@ -8,7 +8,6 @@
 #include "simulate/tree.h"
 #include "simulate/user.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -20,7 +19,6 @@
 #include "trace/numbers.h"
 #include "util/alloc.h"
 
-#define OPEN_MOST 1024            /* RLIMIT_NOFILE */
 #define TRANSFER_MOST (64u << 20) /* bytes of one call: more is done in several, as the kernel may too */
 
 struct file *file_create(const struct file_kind *kind, uint32_t flags, void *state)
@@ -42,92 +40,6 @@ void file_release(struct machine *m, struct file *f)
     if (f->kind->close)
         f->kind->close(m, f);
     free(f);
-}
-
-struct file *file_of(const struct task *t, int64_t fd)
-{
-    return (int32_t)fd >= 0 && (int32_t)fd < DESCRIPTORS ? t->process->descriptors->at[(int32_t)fd].file : NULL;
-}
-
-void descriptor_close(struct machine *m, struct process *p, int fd)
-{
-    struct file *f = p->descriptors->at[fd].file;
-    p->descriptors->at[fd].file = NULL;
-    if (f && f->inode)
-        lock_closed(p, f);
-    file_release(m, f);
-}
-
-long file_install(struct machine *m, struct process *p, struct file *f, bool close_on_exec, int from)
-{
-    if (m->follow && m->wanted[0] >= 0) { /* as it was recorded */
-        from = m->wanted[0];
-        m->wanted[0] = m->wanted[1];
-        m->wanted[1] = -1;
-        descriptor_close(m, p, from);
-    }
-    assert(from >= 0);
-    for (int fd = from; fd < OPEN_MOST; fd++)
-        if (!p->descriptors->at[fd].file) {
-            p->descriptors->at[fd].file = f;
-            p->descriptors->at[fd].close_on_exec = close_on_exec;
-            return fd;
-        }
-    file_release(m, f);
-    return -EMFILE;
-}
-
-long file_install_pair(struct machine *m, struct task *t, struct file *first, struct file *second, bool close_on_exec,
-                       int64_t address)
-{
-    int fd[2];
-    fd[0] = (int)file_install(m, t->process, first, close_on_exec, 0);
-    if (fd[0] < 0) {
-        file_release(m, second);
-        return fd[0];
-    }
-    fd[1] = (int)file_install(m, t->process, second, close_on_exec, 0);
-    if (fd[1] < 0) {
-        descriptor_close(m, t->process, fd[0]);
-        return fd[1];
-    }
-    return user_put(m, t, address, fd, sizeof fd) ? 0 : -EFAULT;
-}
-
-bool descriptors_are_full(const struct machine *m, const struct process *p)
-{
-    if (m->follow)
-        return false;
-    for (int fd = 0; fd < OPEN_MOST; fd++)
-        if (!p->descriptors->at[fd].file)
-            return false;
-    return true;
-}
-
-void descriptors_close(struct machine *m, struct process *p)
-{
-    for (int fd = 0; fd < DESCRIPTORS; fd++)
-        if (p->descriptors->at[fd].file)
-            descriptor_close(m, p, fd);
-    free(p->descriptors);
-    p->descriptors = NULL;
-}
-
-void descriptors_exec(struct machine *m, struct process *p)
-{
-    for (int fd = 0; fd < DESCRIPTORS; fd++)
-        if (p->descriptors->at[fd].file && p->descriptors->at[fd].close_on_exec)
-            descriptor_close(m, p, fd);
-}
-
-struct descriptors *descriptors_copy(const struct descriptors *d)
-{
-    struct descriptors *copy = xmalloc(sizeof *copy);
-    *copy = *d;
-    for (int fd = 0; fd < DESCRIPTORS; fd++)
-        if (copy->at[fd].file)
-            copy->at[fd].file->references++;
-    return copy;
 }
 
 bool file_blocks(const struct file *f)
@@ -299,7 +211,7 @@ static long duplicate(struct machine *m, struct task *t, int from, bool close_on
     struct file *f = file_of(t, t->arg[0]);
     if (!f)
         return -EBADF;
-    if (from < 0 || from >= OPEN_MOST)
+    if (!descriptor_is_allowed(m, t->process, from))
         return -EINVAL;
     f->references++;
     return file_install(m, t->process, f, close_on_exec, from);
@@ -309,20 +221,19 @@ static long duplicate_to(struct machine *m, struct task *t, bool three)
 {
     struct file *f = file_of(t, t->arg[0]);
     int to = (int)t->arg[1];
-    if (!f || to < 0 || to >= OPEN_MOST)
+    if (!f || !descriptor_is_allowed(m, t->process, to))
         return -EBADF;
     if (to == (int)t->arg[0])
         return three ? -EINVAL : to;
     f->references++;
-    descriptor_close(m, t->process, to);
-    t->process->descriptors->at[to].file = f;
-    t->process->descriptors->at[to].close_on_exec = three && t->arg[2] & O_CLOEXEC;
+    descriptor_replace(m, t->process, to, (struct descriptor){f, three && t->arg[2] & O_CLOEXEC});
     return to;
 }
 
 static long close_range_of(struct machine *m, struct task *t)
 {
-    for (uint64_t fd = (uint32_t)t->arg[0]; fd <= (uint32_t)t->arg[1] && fd < DESCRIPTORS; fd++) {
+    const uint64_t count = (uint64_t)t->process->descriptors->count;
+    for (uint64_t fd = (uint32_t)t->arg[0]; fd <= (uint32_t)t->arg[1] && fd < count; fd++) {
         if (!t->process->descriptors->at[fd].file)
             continue;
         if (t->arg[2] & 4) /* CLOSE_RANGE_CLOEXEC */

@@ -76,8 +76,8 @@ static bool descriptors_made(struct follow *f, struct lane *l, struct task *t, c
     int fd[2] = {(int)event->result, -1};
     if (two && out.length >= sizeof fd)
         memcpy(fd, out.data, sizeof fd);
-    if (fd[0] < 0 || fd[0] >= 1024 || (two && (fd[1] < 0 || fd[1] >= 1024)))
-        return follow_fail(f, l, event, "a descriptor above 1023");
+    if (!descriptor_is_allowed(f->m, t->process, fd[0]) || (two && !descriptor_is_allowed(f->m, t->process, fd[1])))
+        return follow_fail(f, l, event, "a descriptor above 1,048,575");
     memcpy(f->m->wanted, fd, sizeof fd);
     as_it_is(f, t, event);
     f->m->wanted[0] = f->m->wanted[1] = -1;

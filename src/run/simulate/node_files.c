@@ -114,7 +114,7 @@ static void look_visit(void *context, struct inode *i, const char *path)
 
 static void open_files_add(struct map *open, const struct descriptors *all)
 {
-    for (size_t fd = 0; fd < sizeof all->at / sizeof *all->at; fd++) {
+    for (int fd = 0; fd < all->count; fd++) {
         struct file *f = all->at[fd].file;
         if (f && f->kind == &file_regular && (f->flags & O_ACCMODE) != O_RDONLY)
             map_put(open, f->inode->number, f);

@@ -97,7 +97,7 @@ void proc_mount(struct inode *directory)
 
 static struct file *file_at(const struct process *p, int fd)
 {
-    return p->state == PROCESS_ALIVE && fd < DESCRIPTORS ? p->descriptors->at[fd].file : NULL;
+    return p->state == PROCESS_ALIVE ? descriptor_file(p->descriptors, fd) : NULL;
 }
 
 static bool place_exists(struct machine *m, const struct proc_place *place)
@@ -212,8 +212,9 @@ void proc_list(struct machine *m, struct inode *directory)
         for (const struct task *t = m->tasks; t; t = t->next)
             number_provide(m, directory, t->tid);
     } else if (place->row->kind == PROC_DESCRIPTORS) {
-        for (uint32_t fd = 0; fd < DESCRIPTORS; fd++)
-            number_provide(m, directory, fd);
+        const struct process *p = machine_process(m, place->pid);
+        for (int fd = 0; p && p->descriptors && fd < p->descriptors->count; fd++)
+            number_provide(m, directory, (uint32_t)fd);
     }
 }
 

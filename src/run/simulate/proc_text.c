@@ -75,10 +75,9 @@ void proc_limits(const struct proc_subject *s, FILE *out)
         [RLIMIT_MSGQUEUE] = {"msgqueue size", "bytes"}, [RLIMIT_NICE] = {"nice priority", ""},
         [RLIMIT_RTPRIO] = {"realtime priority", ""},    [RLIMIT_RTTIME] = {"realtime timeout", "us"},
     };
-    (void)s;
     fprintf(out, "%-25s %-20s %-20s %-10s\n", "Limit", "Soft Limit", "Hard Limit", "Units");
     for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
-        const struct rlimit limit = process_limit((int)i);
+        const struct rlimit limit = process_limit(s->process, (int)i);
         fprintf(out, "Max %-21s ", limits[i].name);
         limit_print(limit.rlim_cur, out);
         limit_print(limit.rlim_max, out);
@@ -121,7 +120,7 @@ void proc_stat(const struct proc_subject *s, FILE *out)
     fprintf(out, "%" PRIu64 " 0 0 0 20 0 %u 0 %" PRIu64 " ", (uint64_t)(machine_now(s->m) / BUSY_SHARE / TICK),
             threads_count(s), (uint64_t)(p->started / TICK)); /* 14 to 22 */
     fprintf(out, "%" PRIu64 " %" PRIu64 " %" PRIu64 " 0 0 %" PRIu64 " 0 0 ", memory.size, memory.resident / FILE_PAGE,
-            (uint64_t)process_limit(RLIMIT_RSS).rlim_cur, stack_start); /* 23 to 30 */
+            (uint64_t)process_limit(s->process, RLIMIT_RSS).rlim_cur, stack_start); /* 23 to 30 */
     fprintf(out, "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " ", signals.pending & INT32_MAX,
             signals.blocked & INT32_MAX, signals.ignored & INT32_MAX, signals.caught & INT32_MAX); /* 31 to 34 */
     fprintf(out, "0 0 0 %d 0 0 0 0 0 0 0 0 0 0 0 0 0 %d\n", SIGCHLD, p->status);
@@ -176,10 +175,11 @@ void proc_status(const struct proc_subject *s, FILE *out)
     const struct signal_sets signals = signals_of(s);
     const char state = process_state_letter(s->m, p, s->tid);
     const uint32_t user = s->m->user;
+    const int table_size = p->descriptors ? p->descriptors->count : 0;
     fprintf(out, "Name:\t%s\nUmask:\t%04o\nState:\t%c (%s)\n", name_of(s), p->umask, state, state_word(state));
     fprintf(out, "Tgid:\t%u\nNgid:\t0\nPid:\t%u\nPPid:\t%u\nTracerPid:\t0\n", p->pid, s->tid, p->parent);
     fprintf(out, "Uid:\t%u\t%u\t%u\t%u\nGid:\t%u\t%u\t%u\t%u\n", user, user, user, user, user, user, user, user);
-    fprintf(out, "FDSize:\t%d\nGroups:\t \nNStgid:\t%u\nNSpid:\t%u\n", DESCRIPTORS, p->pid, s->tid);
+    fprintf(out, "FDSize:\t%d\nGroups:\t \nNStgid:\t%u\nNSpid:\t%u\n", table_size, p->pid, s->tid);
     if (memory.size)
         memory_print(&memory, out);
 

@@ -41,7 +41,7 @@ struct process *process_create(struct machine *m, const struct process *parent)
     p->node = parent ? parent->node : 0;
     p->directory = parent ? parent->directory : NULL;
     p->program = parent ? xstrdup(parent->program) : NULL;
-    p->descriptors = parent ? descriptors_copy(parent->descriptors) : xcalloc(1, sizeof *p->descriptors);
+    p->descriptors = parent ? descriptors_copy(parent->descriptors) : descriptors_create_empty();
     p->alarm = NEVER;
     p->started = machine_now(m);
     if (parent) {

@@ -23,7 +23,7 @@ FILE *process_real_open(pid_t real, const char *name); /* a file in this machine
 struct task *process_first_thread(const struct machine *m, const struct process *p);         /* NULL: it has none */
 struct task *process_thread(const struct machine *m, const struct process *p, uint32_t tid); /* NULL: it has none */
 char process_state_letter(const struct machine *m, const struct process *p, uint32_t tid);   /* as ps shows it */
-struct rlimit process_limit(int which);                                                      /* of every process */
+struct rlimit process_limit(const struct process *p, int which);
 /* 16 bytes. The first thread has the name of its process. */
 char *thread_name(struct task *t);
 

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/select.h>
 
 #include "trace/numbers.h"
@@ -42,11 +43,13 @@ static uint64_t after_milliseconds(int64_t ms)
 
 static long poll_files(struct machine *m, struct task *t, uint64_t after)
 {
-    static struct pollfd set[DESCRIPTORS];
+    static struct pollfd *set;
+    static size_t room;
     size_t count = (uint64_t)t->arg[1];
     long ready = 0;
-    if (count > DESCRIPTORS)
+    if (count > t->process->descriptors->limit.rlim_cur)
         return -EINVAL;
+    ARRAY_GROW(set, count + 1, room);
     if (!user_get(m, t, set, t->arg[0], count * sizeof *set))
         return -EFAULT;
     for (size_t i = 0; i < count; i++) {
@@ -75,33 +78,36 @@ static long poll_masked(struct machine *m, struct task *t)
 static long select_files(struct machine *m, struct task *t, uint64_t after)
 {
     static const uint32_t wanted[3] = {POLLIN | POLLHUP | POLLERR, POLLOUT | POLLERR, POLLPRI};
-    fd_set in[3], out[3];
-    int count = (int)t->arg[0];
+    static uint8_t in[3][DESCRIPTORS_MOST / CHAR_BIT], out[3][DESCRIPTORS_MOST / CHAR_BIT];
+    /* A program may pass its limit of descriptors with a smaller set. Linux looks no further than its table. */
+    const int count = MIN((int)t->arg[0], MAX(t->process->descriptors->count, FD_SETSIZE));
     size_t bytes = ((size_t)count + 63) / 64 * 8;
     long ready = 0;
-    if (count < 0 || count > FD_SETSIZE)
+    if (count < 0)
         return -EINVAL;
-    memset(in, 0, sizeof in);
-    memset(out, 0, sizeof out);
+    for (int k = 0; k < 3; k++) {
+        memset(in[k], 0, bytes);
+        memset(out[k], 0, bytes);
+    }
     for (int k = 0; k < 3; k++)
-        if (t->arg[1 + k] && !user_get(m, t, &in[k], t->arg[1 + k], bytes))
+        if (t->arg[1 + k] && !user_get(m, t, in[k], t->arg[1 + k], bytes))
             return -EFAULT;
     for (int fd = 0; fd < count; fd++)
         for (int k = 0; k < 3; k++) {
-            if (!FD_ISSET(fd, &in[k]))
+            if (!isset(in[k], fd))
                 continue;
             struct file *f = file_of(t, fd);
             if (!f)
                 return -EBADF;
             if (file_ready(m, f) & wanted[k]) {
-                FD_SET(fd, &out[k]);
+                setbit(out[k], fd);
                 ready++;
             }
         }
     if (!ready && !task_times_out(m, t, after))
         return ANSWER_WAIT;
     for (int k = 0; k < 3; k++)
-        if (t->arg[1 + k] && !user_put(m, t, t->arg[1 + k], &out[k], bytes))
+        if (t->arg[1 + k] && !user_put(m, t, t->arg[1 + k], out[k], bytes))
             return -EFAULT;
     return ready;
 }

@@ -75,7 +75,7 @@ bool start_script_is_idle(struct machine *m)
 
 static bool reads_pipe(const struct process *p, const struct file *written)
 {
-    for (int fd = 0; written && written->kind == &file_pipe && fd < DESCRIPTORS; fd++) {
+    for (int fd = 0; written && written->kind == &file_pipe && fd < p->descriptors->count; fd++) {
         const struct file *f = p->descriptors->at[fd].file;
         if (f && f->state == written->state && (f->flags & O_ACCMODE) == O_RDONLY)
             return true;

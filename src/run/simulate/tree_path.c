@@ -99,13 +99,13 @@ static int descriptor_named(const struct process *p, const char *path)
     unsigned pid = p->pid;
     bool named = (sscanf(path, "/proc/self/fd/%d%n", &fd, &n) == 1 && n) || (sscanf(path, "/dev/fd/%d%n", &fd, &n) == 1 && n) ||
                  (sscanf(path, "/proc/%u/fd/%d%n", &pid, &fd, &n) == 2 && n && pid == p->pid);
-    return named && !path[n] && fd >= 0 && fd < DESCRIPTORS ? fd : -1;
+    return named && !path[n] && fd >= 0 ? fd : -1;
 }
 
 struct file *own_stream(const struct process *p, const char *path)
 {
     const int fd = descriptor_named(p, path);
-    struct file *f = fd < 0 ? NULL : p->descriptors->at[fd].file;
+    struct file *f = fd < 0 ? NULL : descriptor_file(p->descriptors, fd);
     return f && !f->inode ? f : NULL;
 }
 
@@ -116,7 +116,7 @@ long walk_from(struct machine *m, const struct process *p, int64_t at, const cha
     if (!*path)
         return -ENOENT;
     if (*path != '/' && (int32_t)at != AT_FDCWD) {
-        struct file *f = (int32_t)at >= 0 && (int32_t)at < DESCRIPTORS ? p->descriptors->at[(int32_t)at].file : NULL;
+        struct file *f = descriptor_file(p->descriptors, at);
         if (!f)
             return -EBADF;
         if (!f->inode || !S_ISDIR(f->inode->mode))
@@ -124,7 +124,7 @@ long walk_from(struct machine *m, const struct process *p, int64_t at, const cha
         from = f->inode;
     }
     const int fd = p->descriptors && follow ? descriptor_named(p, path) : -1;
-    const struct file *opened = fd < 0 ? NULL : p->descriptors->at[fd].file;
+    const struct file *opened = fd < 0 ? NULL : descriptor_file(p->descriptors, fd);
     if (opened && opened->inode) { /* It may have no name. */
         w->directory = w->found = opened->inode;
         return 0;

@@ -1,5 +1,6 @@
 /* Who and where a process is, its limits, chance. Every machine of this world is the same. */
 #include "simulate/answer.h"
+#include "simulate/files.h"
 #include "simulate/jvm.h"
 #include "simulate/machine.h"
 #include "simulate/plan_holds.h"
@@ -30,24 +31,36 @@ static long name_get(struct machine *m, struct task *t)
     return user_put(m, t, t->arg[0], &u, sizeof u) ? 0 : -EFAULT;
 }
 
-struct rlimit process_limit(int which)
+struct rlimit process_limit(const struct process *p, int which)
 {
     struct rlimit limit = {RLIM_INFINITY, RLIM_INFINITY};
     if (which == RLIMIT_STACK)
         limit.rlim_cur = 8u << 20;
-    if (which == RLIMIT_NOFILE)
-        limit = (struct rlimit){1024, 1024};
+    if (which == RLIMIT_NOFILE && p->descriptors)
+        limit = p->descriptors->limit;
     if (which == RLIMIT_CORE)
         limit.rlim_cur = 0;
     return limit;
 }
 
-static long limit_get(struct machine *m, struct task *t, int64_t to, int64_t which)
+/* As prlimit(2). Only the limit of descriptors can change. */
+static long limit_exchange(struct machine *m, struct task *t, uint32_t pid, uint32_t which, int64_t from, int64_t to)
 {
-    if (which < 0 || which >= RLIM_NLIMITS)
+    const struct process *p = pid && !process_thread(m, t->process, pid) ? machine_process(m, pid) : t->process;
+    struct rlimit wanted;
+    if (which >= RLIM_NLIMITS)
         return -EINVAL;
-    const struct rlimit limit = process_limit((int)which);
-    return !to || user_put(m, t, to, &limit, sizeof limit) ? 0 : -EFAULT;
+    if (!p)
+        return -ESRCH;
+    if (from && !user_get(m, t, &wanted, from, sizeof wanted))
+        return -EFAULT;
+
+    const struct rlimit before = process_limit(p, (int)which);
+    const bool changes = from && which == RLIMIT_NOFILE && p->descriptors;
+    const long error = changes ? descriptors_limit_set(p->descriptors, wanted) : 0;
+    if (error)
+        return error;
+    return !to || user_put(m, t, to, &before, sizeof before) ? 0 : -EFAULT;
 }
 
 static long random_get(struct machine *m, struct task *t)
@@ -155,9 +168,9 @@ long who_answer(struct machine *m, struct task *t, bool *mine)
     case SYS_capset: return 0;
     case SYS_uname: return name_get(m, t);
     case SYS_sysinfo: return system_get(m, t);
-    case SYS_getrlimit: return limit_get(m, t, a[1], a[0]);
-    case SYS_prlimit64: return limit_get(m, t, a[3], a[1]);
-    case SYS_setrlimit: return 0;
+    case SYS_getrlimit: return limit_exchange(m, t, 0, (uint32_t)a[0], 0, a[1]);
+    case SYS_prlimit64: return limit_exchange(m, t, (uint32_t)a[0], (uint32_t)a[1], a[2], a[3]);
+    case SYS_setrlimit: return limit_exchange(m, t, 0, (uint32_t)a[0], a[1], 0);
     case SYS_getrandom: return random_get(m, t);
     case SYS_getpriority: return 20;
     case SYS_setpriority: case SYS_ioprio_set: case SYS_sched_setscheduler: case SYS_sched_setparam: case SYS_sched_setaffinity: return 0;
