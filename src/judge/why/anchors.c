@@ -13,15 +13,13 @@
 /* ---- the facts of a process ---- */
 
 struct why_facts {
-    uint32_t process;
     struct fact_anchor *item;
     size_t count;
-    struct why_facts *next;
 };
 
 struct reading {
     const struct why *why;
-    struct why_facts *facts;
+    struct map facts; /* by process: the struct why_facts that this pass fills */
     struct steps *steps;
 };
 
@@ -29,7 +27,8 @@ static void fact_see(void *context, const struct raft_observation *seen)
 {
     const struct reading *r = context;
     const struct raft_fact *f = seen->fact;
-    if (f->process != r->facts->process || seen->node < 0)
+    struct why_facts *of_process = map_get(&r->facts, f->process);
+    if (!of_process || seen->node < 0)
         return;
 
     struct fact_anchor a = {f->kind, f->message ? f->message->type : RAFT_NONE, .node = seen->node};
@@ -46,37 +45,64 @@ static void fact_see(void *context, const struct raft_observation *seen)
         a.source = ANCHOR_OF_PROBE;
         a.self = map_text_key(f->self);
     }
-    *ARRAY_ADD(r->facts->item, r->facts->count) = a;
+    *ARRAY_ADD(of_process->item, of_process->count) = a;
+}
+
+static void process_want(struct why *w, struct reading *r, uint32_t process)
+{
+    if (map_get(&w->facts, process))
+        return;
+    struct why_facts *f = xcalloc(1, sizeof *f);
+    map_put(&w->facts, process, f);
+    map_put(&r->facts, process, f);
+}
+
+/* A pass reads the whole run, and a history asks for each incarnation of its node. */
+static void incarnations_want(struct why *w, struct reading *r, uint32_t process)
+{
+    const struct raft_model *m = w->names.model;
+    const struct raft_process *own = m->process, *end = m->process + m->processes;
+    while (own < end && (own->number != process || own->node < 0))
+        own++;
+    for (const struct raft_process *p = m->process; own < end && p < end; p++) {
+        if (p->node >= 0 && m->node[p->node].member == m->node[own->node].member)
+            process_want(w, r, p->number);
+    }
+}
+
+static void facts_read(struct why *w, uint32_t process)
+{
+    struct drd_error ignored = {0};
+    struct reading r = {w, .steps = steps_create(NULL, NULL)};
+    const struct raft_observer observer[] = {steps_observer(r.steps), {&r, .see = fact_see}};
+    const struct step_names *n = &w->names;
+    const struct raft_reading all = {w->store, n->process,         n->processes,    observer,
+                                     2,        .skip_rules = true, .like = n->model};
+    process_want(w, &r, process);
+    incarnations_want(w, &r, process);
+    if (n->model->nodes)
+        raft_model_destroy(raft_read(&all, &ignored));
+    steps_destroy(r.steps);
+    map_fini(&r.facts);
 }
 
 size_t anchors_facts(struct why *w, uint32_t process, const struct fact_anchor **out)
 {
-    struct why_facts *f = w->facts;
-    while (f && f->process != process)
-        f = f->next;
-    if (!f) {
-        f = w->facts = xmemdup(&(struct why_facts){process, .next = w->facts}, sizeof *f);
-        struct drd_error ignored = {0};
-        struct reading r = {w, f, steps_create(NULL, NULL)};
-        const struct raft_observer observer[] = {steps_observer(r.steps), {&r, .see = fact_see}};
-        const struct step_names *n = &w->names;
-        const struct raft_reading all = {w->store, n->process,         n->processes,    observer,
-                                         2,        .skip_rules = true, .like = n->model};
-        if (n->model->nodes)
-            raft_model_destroy(raft_read(&all, &ignored));
-        steps_destroy(r.steps);
-    }
+    if (!map_get(&w->facts, process))
+        facts_read(w, process);
+    const struct why_facts *f = map_get(&w->facts, process);
     *out = f->item;
     return f->count;
 }
 
-void why_facts_free(struct why_facts *f)
+void why_facts_free(struct map *facts)
 {
-    for (struct why_facts *next; f; f = next) {
-        next = f->next;
-        free(f->item);
-        free(f);
+    for (size_t i = 0; i < facts->capacity; i++) {
+        const struct why_facts *f = facts->slot[i].value;
+        if (f)
+            free(f->item);
     }
+    map_free(facts);
 }
 
 /* ---- origins ---- */

@@ -45,9 +45,8 @@ void why_fini(struct why *w)
             anchors_free(w->home_anchors.slot[i].value);
     }
     map_fini(&w->home_anchors);
-    why_facts_free(w->facts);
+    why_facts_free(&w->facts);
     links_free(w->links);
-    w->facts = NULL;
     w->links = NULL;
 }
 

@@ -48,7 +48,7 @@ struct why {
     struct map home_anchors; /* of node_homes.c */
     struct links *links;
     struct why_graph *graphs;
-    struct why_facts *facts; /* of anchors.c */
+    struct map facts; /* of anchors.c, by process */
 };
 
 void why_fini(struct why *w);
