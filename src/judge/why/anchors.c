@@ -187,21 +187,18 @@ struct anchors *anchors_prepare(struct why *w, struct graph_request *r)
     const struct fact_anchor *fact;
     const size_t facts = anchors_facts(w, r->number, &fact);
     struct anchors *a = xcalloc(1, sizeof *a);
-    bool has_socket = false;
     a->only_node = facts ? fact[facts - 1].node : -1;
     for (size_t i = 0; i < facts; i++) {
         if (fact[i].node != a->only_node && fact[i].kind != RAFT_FACT_START)
             a->only_node = -1;
         if ((fact[i].at.sequence >= r->from || origin_is_lasting(fact[i].kind)) && fact[i].at.sequence <= r->until)
             *ARRAY_ADD(a->item, a->count) = fact[i];
-        has_socket |= fact[i].source == ANCHOR_OF_SOCKET;
+        a->has_socket |= fact[i].source == ANCHOR_OF_SOCKET;
     }
     const struct probe_request run = {r->store, r->process, r->processes, .progress = r->progress,
                                       .is_implicit = r->is_implicit};
     if (a->count)
         origins_read(&a->origins, &run, r->number, r->from, r->until);
-    if (has_socket)
-        a->message = message_bytes_list(w->store, r->number, r->from, r->until, &a->messages);
     origins_pair(a);
     taps_set(a, r);
     return a;
@@ -334,9 +331,11 @@ static int by_event(const void *one, const void *other)
                ?: number_order(&a->at.order, &b->at.order) ?: NUMBER_ORDER(a->origin, b->origin);
 }
 
-void anchors_bind(struct anchors *a, struct why_graph *g)
+void anchors_bind(struct anchors *a, struct why_graph *g, const struct graph_request *r)
 {
     g->anchors = a;
+    if (a->has_socket)
+        a->message = message_bytes_list(r->store, r->number, r->from, r->until, &a->messages);
     if (a->count)
         qsort(a->item, a->count, sizeof *a->item, by_event);
     for (size_t i = 0; i < a->count; i++) {

@@ -27,7 +27,7 @@ size_t anchors_facts(struct why *w, uint32_t process, const struct fact_anchor *
 
 /* Finds the facts between the request's events, and sets its taps. */
 struct anchors *anchors_prepare(struct why *w, struct graph_request *r);
-void anchors_bind(struct anchors *a, struct why_graph *g);
+void anchors_bind(struct anchors *a, struct why_graph *g, const struct graph_request *r);
 void anchors_free(struct anchors *a); /* accepts NULL */
 void why_facts_free(struct map *facts);
 

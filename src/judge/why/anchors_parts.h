@@ -10,7 +10,8 @@ struct anchors {
     int only_node; /* -1: the process has none, or several */
     struct origins origins;
     struct graph_tap *tap; /* one for each byte of the origins, and then one for each origin */
-    struct message_bytes *message;
+    bool has_socket;
+    struct message_bytes *message; /* Only a graph needs them, and they cost a pass over the run. */
     size_t messages;
 
     /* of anchors_steps.c */

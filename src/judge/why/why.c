@@ -113,7 +113,7 @@ static struct why_graph *why_graph_make(struct why *w, struct why_window window,
     struct why_graph *g = xmalloc(sizeof *g);
     *g = (struct why_graph){w, graph, namer_create(graph), anchors, w->graphs, .reach = window_reach(&window)};
     w->graphs = g;
-    anchors_bind(anchors, g);
+    anchors_bind(anchors, g, &r);
     return g;
 }
 
