@@ -7,7 +7,7 @@
 #include <sys/signalfd.h>
 #include <sys/timerfd.h>
 
-#define LIMIT 1024 /* that of the simulator */
+#define LIMIT 1024
 
 union control {
     struct cmsghdr header;

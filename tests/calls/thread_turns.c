@@ -42,13 +42,14 @@ static void *tries_lock(void *unused)
     return unused;
 }
 
-static void wait_for_trylock(void)
+/* With a file, the thread that has the lock waits in a write. */
+static void wait_for_trylock(int file)
 {
     done = false;
     pthread_t t = start(tries_lock, NULL);
     for (bool seen = false; !seen;) {
         pthread_mutex_lock(&lock);
-        sched_yield();
+        MUST(file < 0 ? sched_yield() : write(file, "entry", 5));
         seen = done;
         pthread_mutex_unlock(&lock);
         for (volatile int i = 0; i < 1000; i++) /* the lock is free, but no call is made */
@@ -99,7 +100,8 @@ int main(void)
     wait_with_lock(0);
     wait_with_lock(1);
     wait_with_lock(3);
-    wait_for_trylock();
+    wait_for_trylock(-1);
+    wait_for_trylock(MUST(open("/dev/null", O_WRONLY)));
     wait_by_clock(CLOCK_MONOTONIC);
     wait_by_clock(CLOCK_REALTIME);
     wait_by_clock(CLOCK_THREAD_CPUTIME_ID);

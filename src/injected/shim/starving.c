@@ -8,8 +8,9 @@
 #define POINTS_ASKED 8
 #define POINTS 32
 #define STEPS_CALLS 8
-#define STEPS_LOG (CAN_STEP ? 12 : 8) /* a step takes 1.5 us, and up to 30 us in a virtual machine or by a breakpoint  \
-                                       */
+#define STEPS_LOG                                                                                                      \
+    (CAN_STEP ? 12 : 8) /* a step takes 1.5 us, and up to 30 us in a virtual machine or by a breakpoint                \
+                         */
 
 /* Steps are slow, so they are rationed. A thread that is seen to starve earns many. Time earns a few, for starvation
  * that no call shows. */
