@@ -173,44 +173,67 @@ static bool mapping_replace(const struct map_line *m, int fd)
     return RAW(SYS_mremap, at, length, length, MREMAP_MAYMOVE | MREMAP_FIXED, m->from) == (long)m->from;
 }
 
-struct places {
-    uint64_t inode;
-    unsigned count;
-    struct map_line line[256];
-};
+/* Objects that become this process's alone. Finding their places reads all mappings, so many share one reading. */
+#define BATCH 256
+
+static struct batch {
+    unsigned objects, places;
+    struct object *object[BATCH];
+    struct object copy[BATCH];
+    struct map_line place[BATCH];
+    int place_fd[BATCH];
+} batch LARGE;
 
 static void place_take(const struct map_line *line, void *context)
 {
-    struct places *p = context;
-    if (line->inode == p->inode && text_starts(line->name, NAME) && p->count < sizeof p->line / sizeof *p->line)
-        p->line[p->count++] = *line;
+    (void)context;
+    if (batch.places == BATCH || !text_starts(line->name, NAME))
+        return;
+    for (unsigned i = 0; i < batch.objects; i++) {
+        if (batch.object[i]->inode == line->inode) {
+            batch.place_fd[batch.places] = batch.copy[i].fd;
+            batch.place[batch.places++] = *line;
+            return;
+        }
+    }
 }
 
-/* From here on it is this process's alone. */
-static bool own(struct object *o)
+static void batch_finish(void)
 {
-    static struct places places LARGE;
+    for (bool has_more = batch.objects; has_more; has_more = batch.places == BATCH) {
+        batch.places = 0;
+        maps_each(place_take, NULL);
+        for (unsigned i = 0; i < batch.places; i++) {
+            if (!mapping_replace(&batch.place[i], batch.place_fd[i]))
+                trace_failed("cannot map a copy of shared memory", batch.place[i].from, stream.events);
+        }
+    }
+    for (unsigned i = 0; i < batch.objects; i++) {
+        RAW(SYS_close, batch.object[i]->fd);
+        *batch.object[i] = batch.copy[i];
+    }
+    batch.objects = 0;
+}
+
+static void batch_add(struct object *o)
+{
     struct object copy = *o;
-    if (!memory_file(&copy) || !copy_data(o->fd, copy.fd))
-        return false;
-    do {
-        places.inode = o->inode;
-        places.count = 0;
-        maps_each(place_take, &places);
-        for (unsigned i = 0; i < places.count; i++)
-            if (!mapping_replace(&places.line[i], copy.fd))
-                return false;
-    } while (places.count);
-    RAW(SYS_close, o->fd);
     copy.is_common = false;
-    *o = copy;
-    return true;
+    bool has_file = batch.objects < BATCH && memory_file(&copy);
+    if (!has_file) { /* The batch is full, or has the last descriptors. */
+        batch_finish();
+        has_file = memory_file(&copy);
+    }
+    if (!has_file || !copy_data(o->fd, copy.fd))
+        trace_failed("cannot copy shared memory", o->number, stream.events);
+    batch.object[batch.objects] = o;
+    batch.copy[batch.objects++] = copy;
 }
 
 static void must_own(struct object *o)
 {
-    if (!own(o))
-        trace_failed("cannot copy shared memory", o->number, stream.events);
+    batch_add(o);
+    batch_finish();
 }
 
 /* ---- the calls ---- */
@@ -346,8 +369,9 @@ void objects_forked(struct object_fork *f, bool is_child)
         if (!object[i].is_shared)
             object[i].is_common = true;
         else if (is_child)
-            must_own(&object[i]);
+            batch_add(&object[i]);
     }
+    batch_finish();
     if (f->pipe[0] < 0)
         return;
     RAW(SYS_close, f->pipe[1]);
