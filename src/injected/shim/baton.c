@@ -56,8 +56,8 @@ void baton_init(void)
     holder_set();
 }
 
-/* In a call the thread comes to its end by itself, and some calls begin anew at each signal: fork(2) of a large process
- * would never end. */
+/* A thread inside a call gets no signal, because its turn ends after the call. Some calls restart at each signal, so
+ * fork(2) of a large process would never finish. */
 static void holder_interrupt(void)
 {
     struct thread at;

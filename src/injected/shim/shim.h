@@ -433,7 +433,7 @@ static inline bool baton_is_asked(void)  /* the turn has lasted: the holder give
 void baton_init(void);
 void baton_acquire(void);
 void baton_release(void);
-void baton_call_up(void);                /* before a turn ends otherwise than by baton_release */
+void baton_call_up(void);                /* Call it before a turn ends without baton_release. */
 void baton_yield(void);                  /* let one waiting thread go first */
 bool baton_may_yield(void);              /* that would not return at once */
 bool baton_is_free(void);                /* so it is */
