@@ -140,7 +140,8 @@ is ''
 for how in record simulate; do
     scene "timeout-$how" 0 'DRD_NODE=n1 timeout -s KILL 0.2 ./node live; exit 0' $how
     is ''
-    scene "group-$how" 1 'DRD_NODE=n1 setsid sh -c "./node live & sleep 0.2; kill -9 0"; echo "FAIL: no leader"; exit 1' $how
+    scene "group-$how" 1 'DRD_NODE=n1 setsid sh -c "./node live & until [ -e n1.ready ]; do sleep 0.02; done; kill -9 0"
+        echo "FAIL: no leader"; exit 1' $how
     is check
     title 'no leader'
     lacks 'neither DRD'
