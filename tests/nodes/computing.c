@@ -235,14 +235,23 @@ static void repeats_slowly(void)
 }
 
 /* A snapshot has only the ends of so much memory. */
-static void repeats_out_of_sight(void)
+static void repeat_within(size_t words)
 {
-    const size_t words = 6 << 20;
     volatile long *large = calloc(words, sizeof *large);
     for (size_t i = 0; i < words; i += 512)
         large[i] = 0;
     is_later_round = large + words / 2;
     repeat_slowly();
+}
+
+static void repeats_out_of_sight(void)
+{
+    repeat_within(6 << 20);
+}
+
+static void repeats_in_huge(void)
+{
+    repeat_within(36 << 20);
 }
 #endif
 
@@ -381,6 +390,7 @@ int main(int argc, char **argv)
         {"in-place", loops_in_place, report},
         {"repeats", NULL, repeats_slowly},
         {"repeats-out-of-sight", NULL, repeats_out_of_sight},
+        {"repeats-in-huge", NULL, repeats_in_huge},
         {"random", keeps_random_number, report},
 #endif
     };

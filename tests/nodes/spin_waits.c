@@ -10,6 +10,7 @@
 static atomic_int flag;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static volatile long iterations;
+static volatile double fraction;
 
 static void *flag_set(void *nothing)
 {
@@ -40,6 +41,14 @@ static __attribute__((noinline)) int flag_read_deeper(void)
     return value;
 }
 
+/* The loop works before it waits, with the same general registers. */
+static void drain(void)
+{
+    while (!flag)
+        if (fraction < 1)
+            fraction += 1e-6;
+}
+
 int main(int argc, char **argv)
 {
     const char *way = argc > 1 ? argv[1] : "";
@@ -67,10 +76,16 @@ int main(int argc, char **argv)
     } else if (!strcmp(way, "branch")) {
         while (!flag && ++iterations < 1000000000000) {
         }
+    } else if (!strcmp(way, "drain")) {
+        drain();
+    } else if (!strcmp(way, "add")) {
+        while (!flag)
+            __atomic_fetch_add(&iterations, 1, __ATOMIC_RELAXED);
     } else {
         while (!flag) {
         }
     }
+    fprintf(stderr, "%ld iterations, %f\n", iterations, fraction);
     clock_gettime(CLOCK_MONOTONIC, &now);
     printf("%ld.%09ld\n", (long)now.tv_sec, now.tv_nsec);
     return 0;

@@ -23,6 +23,8 @@ enum preemption_flag {
     PREEMPTION_YIELDS = 1,     /* A TRACE_SWITCH follows. */
     PREEMPTION_UNVERIFIED = 2, /* The anchor's state may have occurred earlier. */
     PREEMPTION_PASSES = 4,     /* The thread did not stop. The record only shortens the next search. */
+    PREEMPTION_HOLDS = 8,      /* The simulator has stopped a busy loop. A TRACE_HOLD follows. */
+    PREEMPTION_COMPARES = 16,  /* in place of PREEMPTION_UNVERIFIED: a replay verifies the point by its `memory` */
 };
 
 #define DETOUR_JUMP 5 /* bytes */
@@ -58,6 +60,7 @@ struct anchor {
     uint16_t stack_bytes;
     uint8_t has_approach; /* A struct approach follows, and replaces the key. */
     uint8_t words;
+    uint8_t is_wait; /* The pages list what a round touches, and no round changes anything. */
     uint64_t address[ANCHOR_WORDS];
 };
 
@@ -66,6 +69,7 @@ struct preemption_point {
     uint32_t processor_flags;
     uint64_t registers; /* a digest of all others, where the thread stopped */
     struct anchor anchor;
+    uint64_t memory; /* a digest */
 };
 
 /* The data of a detour's stub. In a replay its address is the fifth argument of the shim's timer_settime. */

@@ -15,6 +15,7 @@ enum spin_rule {
     SPIN_SAMPLE,  /* nothing: the probe only notes the registers */
 };
 
+#define SPIN_FIRST_LOOK 20000000u /* ns of a turn before the simulator begins to time it, at most */
 #define SPIN_PATH_STEPS (1u << 18)
 #define SPIN_PATH_SLOTS (1u << 16)
 

@@ -30,6 +30,8 @@ HOT void loader_trap_end(ucontext_t *frame, const struct call *call, bool on_pur
         site_trapped(frame, call->nr);
 }
 
+uintptr_t loader_first_stack;
+
 bool loader_owns(uintptr_t at)
 {
     const bool is_loader = at >= (uintptr_t)__executable_start && at < INTERPRETER_PLACE;

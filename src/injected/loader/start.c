@@ -527,6 +527,7 @@ static void program_begin(void *context)
 void loader_main(long *sp)
 {
     memory_prepare();
+    loader_first_stack = (uintptr_t)sp;
     long argc = *sp;
     char **argv = (char **)sp + 1, **env = argv + argc + 1, **end = env;
     while (*end)

@@ -7,12 +7,13 @@
 #define STACK_COMPARED 8192
 #define STACK_COMPARED_BLINDLY 1024 /* of a stack whose end is unknown */
 #define STACK_LARGEST (8ul << 20)
+#define WAIT_SEEK_SHARE 16 /* A replay passes the beginning of a wait by this fraction of the visits, at most. */
 
 static uint64_t copy[STACK_COMPARED / sizeof(uint64_t)] LARGE;
 
-uint64_t visit_digest(const struct visit *v)
+static uint64_t general_digest(const struct visit *v, uint64_t seed)
 {
-    uint64_t lane[2] = {vectors_digest()}; /* Two chains run side by side. */
+    uint64_t lane[2] = {seed}; /* Two chains run side by side. */
     for (int i = 0; i < VISIT_REGISTERS; i += 2) {
         lane[0] = digest_add(lane[0], v->general[i]);
         lane[1] = digest_add(lane[1], v->general[i + 1]);
@@ -20,8 +21,17 @@ uint64_t visit_digest(const struct visit *v)
     return digest_add(lane[0], lane[1]);
 }
 
+uint64_t visit_digest(const struct visit *v)
+{
+    return general_digest(v, vectors_digest());
+}
+
+/* Vector registers and the stack may keep parts of a masked secret for long. A wait needs neither. */
 uint64_t anchor_digest(const struct anchor *a, const struct visit *v)
 {
+    if (a->is_wait)
+        return general_digest(v, 0);
+
     uint64_t digest = 0;
     for (int i = 0; i < a->words; i++)
         digest = digest_add(digest, *(const volatile uint64_t *)a->address[i]);
@@ -97,7 +107,7 @@ void anchor_take(struct whole_anchor *w, const struct visit *v, uint64_t key)
     a->digest = anchor_digest(a, v);
     a->key = key;
     a->key_hash = detour_hash(anchor_key_value(key, v));
-    a->stack_bytes = stack_bytes(v);
+    a->stack_bytes = a->is_wait ? 0 : stack_bytes(v);
     a->stack_digest = stack_digest(v, a->stack_bytes);
     a->pages_digest = pages_digest(w);
 }
@@ -111,6 +121,15 @@ static bool has_same_memory(const struct whole_anchor *w, const struct visit *v)
 bool anchor_matches(const struct whole_anchor *w, const struct visit *v)
 {
     return anchor_digest(&w->anchor, v) == w->anchor.digest && has_same_memory(w, v);
+}
+
+uint64_t anchor_round_digest(const struct whole_anchor *w, const struct visit *v)
+{
+    uint64_t digest = visit_digest(v);
+    for (const struct changed_page *p = w->page; p < w->page + w->anchor.pages; p++)
+        if (!shim_copy(copy, (void *)p->address, PAGE_BYTES))
+            digest = digest_add(digest, page_digest(copy));
+    return digest;
 }
 
 /* ---- seeking ---- */
@@ -131,6 +150,23 @@ static bool approach_has(const struct approach *approach, uint64_t digest)
     return false;
 }
 
+/* The loop may have worked before it began to wait. A replay cannot stop too late in a wait, so it examines two visits
+ * in a row at growing distances. */
+static bool wait_seek(struct whole_anchor *w, const struct visit *v, uint64_t visit)
+{
+    const bool matches = anchor_matches(w, v);
+    const uint64_t round = matches ? anchor_round_digest(w, v) : 0;
+    const bool is_second = visit == w->close_until;
+    if (matches && is_second && round == w->round)
+        return true;
+
+    w->round = round;
+    w->close_until = matches && !is_second ? visit + 1 : 0;
+    w->next_visit = w->close_until ? w->close_until : visit + 1 + visit / WAIT_SEEK_SHARE;
+    detour_count_to(w->next_visit);
+    return false;
+}
+
 /* A reported visit takes a hundred times as long as a short loop. So the stub reports only visits with the anchor's
  * key. A loop that counts in x87 or vector registers has no key. Then one visit in ANCHOR_APPROACH is examined, until
  * one of them is among the visits that lead to the anchor. */
@@ -140,6 +176,8 @@ bool anchor_seek(struct whole_anchor *w, const struct visit *v)
     const uint64_t visit = detour_visits();
     if (visit < w->next_visit) /* A look or a tracer has asked for this report. */
         return false;
+    if (a->is_wait)
+        return wait_seek(w, v, visit);
 
     if (!a->has_approach) {
         if (visit == w->next_visit)

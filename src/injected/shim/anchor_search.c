@@ -28,6 +28,7 @@
 
 enum phase {
     CONFIRMS_WAIT, /* in a loop that is known to change nothing */
+    PROVES_WAIT,   /* by the memory that a round touches */
     OBSERVES,
     CHOOSES,
     VERIFIES,
@@ -343,6 +344,26 @@ static void wait_confirm(const struct visit *v)
     }
 }
 
+/* A round that changes nothing is followed by the same round forever. */
+static void wait_prove(const struct visit *v)
+{
+    struct whole_anchor *w = &anchor_found.whole;
+    const uint64_t before = w->round;
+    w->round = anchor_round_digest(w, v);
+    if (!search.examined++)
+        return;
+    if (w->round != before) {
+        observation_begin();
+        return;
+    }
+
+    *anchor = (struct anchor){.first_visit = 1, .pages = anchor->pages, .is_wait = true};
+    anchor_take(w, v, 0);
+    anchor_found.visit = detour_visits();
+    anchor_found.waits = true;
+    phase_begin(IS_DONE);
+}
+
 /* The visit at which the thread stops is the anchor, so that a replay need not repeat a wait. */
 static void any_choose(const struct visit *v)
 {
@@ -418,6 +439,7 @@ bool anchor_search_visit(const struct visit *v, bool is_after_look, enum urgency
 
     switch (search.phase) {
     case CONFIRMS_WAIT: wait_confirm(v); return false;
+    case PROVES_WAIT: wait_prove(v); return search.phase == IS_DONE;
     case OBSERVES:
     case CHOOSES:
         if (!is_after_look || !search.is_sampled) /* A look makes the stub report a visit outside the sample. */
@@ -465,6 +487,7 @@ uint64_t anchor_search_patience(void)
 void anchor_search_begin(uint64_t unobserved_ns, bool is_wait_loop)
 {
     anchor_check_words(anchor);
+    anchor->is_wait = false;
     anchor_found.waits = false;
     progress_end(); /* The last site may have been left during its search for words. */
     memset(&search, 0, sizeof search);
@@ -478,6 +501,15 @@ void anchor_search_begin(uint64_t unobserved_ns, bool is_wait_loop)
     search.began = search.since;
     snapshot.age += search.began - snapshot.aged_at; /* The program ran without a detour. */
     snapshot.aged_at = search.began;
+}
+
+void anchor_search_try_touched(void)
+{
+    anchor_found.whole.page = touched_list(&anchor->pages);
+    if (anchor_found.whole.page)
+        search.phase = PROVES_WAIT;
+    else
+        observation_begin();
 }
 
 /* ---- the snapshot ---- */

@@ -651,8 +651,10 @@ static bool output_may_cover(const struct call *call, int index, struct piece me
 
 bool outputs_may_cover(const struct call *call, uintptr_t from, size_t bytes)
 {
-    for (int i = 0; call->info && i < 6; i++)
-        if (kind_has_output(call->info->argument[i]) && output_may_cover(call, i, (struct piece){(uint8_t *)from, bytes}))
+    struct call known = *call; /* In a replay, a thread waits for its turn before the gate has looked its call up. */
+    known.info = call_info(call->nr);
+    for (int i = 0; known.info && i < 6; i++)
+        if (kind_has_output(known.info->argument[i]) && output_may_cover(&known, i, (struct piece){(uint8_t *)from, bytes}))
             return true;
     return false;
 }

@@ -56,6 +56,8 @@ bool loader_trap_begin(ucontext_t *frame, bool *on_purpose);
 void loader_trap_end(ucontext_t *frame, const struct call *call, bool on_purpose);
 bool loader_has(uintptr_t pc);  /* code of the loader's own */
 bool loader_owns(uintptr_t at); /* any memory of the loader or of the recording */
+/* An address in the stack that the kernel has made. The program has another. */
+extern uintptr_t loader_first_stack;
 
 /* linking.c: what ld.so does is a part of START. Live, and again: */
 bool loader_has_linker(void); /* glibc's ld.so */

@@ -91,8 +91,8 @@ bool hold_make(const struct hold *h)
     self.place = PLACE_BEFORE_CALL;
     self.looks = 0;
     preempt_cancel();
-    if (frame)
-        stream_put(TRACE_INTERRUPTED, 6, (int64_t)0, (int64_t)(h->kind == HOLD_SPIN), (int64_t)frame_pc(frame),
+    if (frame && !h->is_preempted)
+        stream_put(TRACE_INTERRUPTED, 6, (int64_t)0, (int64_t)h->is_rough, (int64_t)frame_pc(frame),
                    (int64_t)h->registers, (int64_t)0, (int64_t)h->arrivals);
     hold_put(h);
 

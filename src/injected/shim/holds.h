@@ -19,7 +19,9 @@ struct hold {
     uint32_t round, visit;
     ucontext_t *frame;          /* NULL: before a call */
     uint32_t arrivals;          /* at the frame's instruction, since the last record */
-    uint64_t registers;         /* HOLD_SPIN: frame_kept; 0 if they change */
+    bool is_rough;              /* The arrivals were not counted. A replay takes so many with these `registers`. */
+    uint64_t registers;         /* frame_kept; 0 if they change */
+    bool is_preempted;          /* preempt.c has recorded the place. */
     uint32_t go_preempt;        /* not 0: the goroutine is preempted afterwards */
     struct goroutine_move move; /* instead of a wait */
     struct inside_fault fault;  /* HOLD_FAULT */

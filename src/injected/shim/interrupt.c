@@ -73,7 +73,7 @@ static bool may_be_interrupted(void)
 void interrupt_ticks_begin(void)
 {
     const struct itimerspec every = {{0, TICK}, {0, TICK}};
-    if (self.tick_timer || !preempt_is_possible() || !may_be_interrupted())
+    if (self.tick_timer || simulated || !preempt_is_possible() || !may_be_interrupted())
         return;
     self.tick_timer = timer_new(CLOCK_THREAD_CPUTIME_ID, SPOOL_TICK);
     if (self.tick_timer)
@@ -136,7 +136,7 @@ void interrupt_tick(ucontext_t *frame)
 
 static void look_live(ucontext_t *frame)
 {
-    const bool has_reason = self.pending & PENDING_SIGNAL || self.preemption.has_detour;
+    const bool has_reason = self.pending & PENDING_SIGNAL || self.preemption.has_detour || preempt_is_asked();
     if (!self.depth && has_reason && !preempt_look(frame) && self.pending & PENDING_SIGNAL)
         timed_signal(frame);
 }

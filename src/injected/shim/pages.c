@@ -52,12 +52,14 @@ static void range_walk(struct walk *w, uintptr_t from, uintptr_t to)
     }
 }
 
-/* The kernel writes to the ring of io_setup(2) at any moment. */
+/* The kernel writes to the ring of io_setup(2) at any moment. A file's code is writable after a breakpoint. */
 static void mapping_walk(const struct map_line *m, void *context)
 {
     struct walk *w = context;
     const bool is_writable = (m->protection & (PROT_READ | PROT_WRITE)) == (PROT_READ | PROT_WRITE);
-    if (!is_writable || !is_of_program(m->from) || text_starts(m->name, "/[aio]"))
+    const bool is_code = m->protection & PROT_EXEC && m->inode;
+    const bool is_first_stack = loader_first_stack - m->from < m->to - m->from;
+    if (!is_writable || is_code || is_first_stack || !is_of_program(m->from) || text_starts(m->name, "/[aio]"))
         return;
 
     if (m->to - m->from <= 2 * w->end_bytes) {
@@ -74,6 +76,18 @@ bool pages_each(size_t end_bytes, bool (*take)(const uint64_t *page))
     struct walk w = {.end_bytes = end_bytes, .take = take};
     maps_each(mapping_walk, &w);
     return w.taken && !w.is_over && !w.has_skipped; /* No page is found if /proc is out of reach. */
+}
+
+uint64_t page_digest(const uint64_t *word)
+{
+    uint64_t lane[4] = {0};
+    for (size_t i = 0; i < PAGE_WORDS; i += 4) {
+        lane[0] = digest_add(lane[0], word[i]);
+        lane[1] = digest_add(lane[1], word[i + 1]);
+        lane[2] = digest_add(lane[2], word[i + 2]);
+        lane[3] = digest_add(lane[3], word[i + 3]);
+    }
+    return digest_add(digest_add(digest_add(digest_add(0, lane[0]), lane[1]), lane[2]), lane[3]);
 }
 
 bool memory_may_differ(uintptr_t from, size_t bytes)

@@ -5,12 +5,15 @@
  * visits since an anchor (anchor_search.c).
  *
  * A preempted thread will probably compute on. So it keeps its site for a while, and gets the detour back after each
- * record. The visits are then counted from that record, and need no anchor. */
+ * record. The visits are then counted from that record, and need no anchor.
+ *
+ * The simulator preempts only a thread that spin.c has chosen, and no site outlasts the stop. */
 #include "shim/preempt.h"
 
 #include "shim/holds.h"
 
 #include "shim/door.h"
+#include "shim/spin_probe.h"
 
 #define WAIT_LOOPS 16
 #define MISSES_MOST 16 /* useless sites while the preemption is overdue */
@@ -31,6 +34,7 @@
 #define PASSING_GAIN 2000000u /* by which a PREEMPTION_PASSES must shorten the unobserved time */
 #define LOOK_EVERY 1000000u
 #define PAUSE_LEAST 1250000u
+#define SIMULATED_SNAPSHOT_AFTER 80000000u /* The simulator stops no loop that works for the first half second. */
 
 struct site {
     uintptr_t at;
@@ -54,10 +58,20 @@ static struct site wait_loop[WAIT_LOOPS];
 static unsigned wait_loops;
 static uint64_t debt; /* ns */
 
+bool preempt_is_asked(void)
+{
+    return simulated && self.preemption.asked_at && self.preemption.asked_at == stream.events;
+}
+
+static bool can_write_points(void)
+{
+    const bool is_recorded = shim_world == WORLD_LIVE && !stream.unkept && !stream.is_linking;
+    return CAN_DETOUR && is_recorded && !process_vfork_child && !self.companion;
+}
+
 bool preempt_is_possible(void)
 {
-    const bool is_recorded = shim_world == WORLD_LIVE && !simulated && !stream.unkept && !stream.is_linking;
-    return CAN_DETOUR && is_recorded && !process_vfork_child && !self.companion;
+    return can_write_points() && (!simulated || preempt_is_asked());
 }
 
 static const struct site *wait_loop_near(uintptr_t pc)
@@ -111,6 +125,7 @@ void preempt_cancel(void)
 {
     preempt_release();
     self.preemption.credit = 0;
+    self.preemption.asked_at = 0;
     self.long_way &= ~LONG_WAY_DETOUR;
 }
 
@@ -173,6 +188,13 @@ static void point_write(const ucontext_t *frame, uint64_t now, unsigned flags)
         arrivals -= anchor_found.visit;
     }
 
+    const uint64_t time = now - self.preemption.quiet_since;
+    if (watch.needs_anchor && !anchor_search_is_verified()) {
+        const bool compares = memory_digest_is_affordable(time);
+        point.memory = compares ? memory_digest() : 0;
+        flags |= compares ? PREEMPTION_COMPARES : PREEMPTION_UNVERIFIED;
+    }
+
     const bool waits = watch.needs_anchor && anchor_found.waits;
     uint64_t registers = 0;
     if (frame) {
@@ -183,7 +205,7 @@ static void point_write(const ucontext_t *frame, uint64_t now, unsigned flags)
 
     const size_t pages_bytes = point.anchor.pages * sizeof(struct changed_page);
     const size_t size = point_bytes + anchor_approach_bytes(&point.anchor) + pages_bytes;
-    const uint64_t field[] = {now - self.preemption.quiet_since, waits, detour->site, registers, 0, arrivals, flags};
+    const uint64_t field[] = {time, waits, detour->site, registers, 0, arrivals, flags};
     uint8_t *p = stream_event(TRACE_INTERRUPTED, INTERRUPTED_FIELDS, size);
     if (!p)
         return;
@@ -196,12 +218,20 @@ static void point_write(const ucontext_t *frame, uint64_t now, unsigned flags)
 
 /* ---- looks ---- */
 
+/* The thread's last record is at most this old. */
+static uint64_t record_age(void)
+{
+    if (simulated)
+        return simulated->spin_computes + SPIN_FIRST_LOOK;
+    return monotonic_now() - (stream.time > stream.clock ? stream.time : stream.clock);
+}
+
 /* The thread's last record is younger than the last look, and than the last known time. */
 static void quiet_note(uint64_t now)
 {
     struct thread_preemption *p = &self.preemption;
     if (p->quiet_events != stream.events) {
-        const uint64_t since_known = monotonic_now() - (stream.time > stream.clock ? stream.time : stream.clock);
+        const uint64_t since_known = record_age();
         p->quiet_since = since_known < now - p->looked_at ? now - since_known : p->looked_at;
         p->quiet_events = stream.events;
         p->first_looked_at = now;
@@ -210,7 +240,7 @@ static void quiet_note(uint64_t now)
     }
 
     const bool has_had_turn = self.spins || now - p->quiet_since >= TURN_LEAST;
-    const bool should_yield = has_had_turn && baton_is_asked() && baton_may_yield();
+    const bool should_yield = simulated ? preempt_is_asked() : has_had_turn && baton_is_asked() && baton_may_yield();
     if (!p->wanted_at && (should_yield || self.pending & PENDING_SIGNAL))
         p->wanted_at = now;
 }
@@ -283,7 +313,7 @@ static void site_leave(uint64_t now)
     struct thread_preemption *p = &self.preemption;
     const bool has_anchor = anchor_search_is_verified() && !anchor_found.waits;
     const bool is_known = watch.visits && (!watch.needs_anchor || has_anchor);
-    if (is_known && !schedule && watch.visited_after > p->quiet_since + PASSING_GAIN) {
+    if (is_known && !schedule && !simulated && watch.visited_after > p->quiet_since + PASSING_GAIN) {
         point_write(NULL, now, PREEMPTION_PASSES);
         anchor_search_end();
         p->quiet_events = stream.events;
@@ -359,7 +389,9 @@ bool preempt_look(ucontext_t *frame)
             site_leave(now);
         if (!has_detour() && has_given_up(frame)) {
             preempt_cancel();
-            return false;
+            if (simulated)
+                spin_preempted(frame, false);
+            return simulated;
         }
         if (!has_detour() || watch.needs_anchor)
             now = snapshot_consider(now);
@@ -370,9 +402,56 @@ bool preempt_look(ucontext_t *frame)
         self.preemption.looked_at = now;
 
     watch.is_searching = has_detour() && watch.needs_anchor && !anchor_search_is_over();
-    if (watch.is_searching || self.pending & PENDING_SIGNAL)
+    if (watch.is_searching || simulated || self.pending & PENDING_SIGNAL)
         interrupt_after(has_detour() ? LOOK_EVERY : QUIET_LEAST);
     return true;
+}
+
+/* ---- in the simulator ---- */
+
+void preempt_observe(void)
+{
+    if (!can_write_points())
+        return;
+
+    uint64_t now = processor_time();
+    quiet_note(now);
+    if (now - self.preemption.quiet_since >= SIMULATED_SNAPSHOT_AFTER)
+        now = snapshot_consider(now);
+    self.preemption.looked_at = now;
+}
+
+bool preempt_ask(uintptr_t site, const struct detour_code *code)
+{
+    if (!can_write_points())
+        return false;
+
+    const uint64_t now = processor_time();
+    self.preemption.asked_at = stream.events;
+    self.long_way |= LONG_WAY_DETOUR;
+    quiet_note(now);
+    self.preemption.looked_at = now;
+    if (site && watch_begin(site, code, true)) {
+        self.preemption.site_gap = 0;
+        anchor_search_begin(now - self.preemption.quiet_since, true);
+        anchor_search_try_touched();
+        watch_update(now);
+    } else if (site) {
+        preempt_cancel();
+        return false;
+    }
+    interrupt_after(LOOK_EVERY);
+    return true;
+}
+
+static void simulated_stop(ucontext_t *frame)
+{
+    self.depth++;
+    interrupt_after(0);
+    point_write(frame, processor_time(), PREEMPTION_HOLDS);
+    preempt_cancel();
+    self.depth--;
+    spin_preempted(frame, true);
 }
 
 /* ---- stopping ---- */
@@ -428,11 +507,14 @@ void preempt_stop(ucontext_t *frame)
         preempt_cancel();
         return;
     }
+    if (simulated) {
+        simulated_stop(frame);
+        return;
+    }
 
     self.depth++;
     const uint64_t now = processor_time();
     const bool yields = baton_is_asked() && baton_may_yield();
-    const bool is_unverified = watch.needs_anchor && !anchor_search_is_verified();
     if (watch.needs_anchor) {
         interrupt_after(0);
         wait_note();
@@ -443,7 +525,7 @@ void preempt_stop(ucontext_t *frame)
     p->looked_at = now;
     debt_note(now);
     preempt_enter(true);
-    point_write(frame, now, (yields ? PREEMPTION_YIELDS : 0) | (is_unverified ? PREEMPTION_UNVERIFIED : 0));
+    point_write(frame, now, yields ? PREEMPTION_YIELDS : 0);
 
     if (yields) {
         if (p->waits_at_site)

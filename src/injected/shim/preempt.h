@@ -57,6 +57,7 @@ enum detour_filter {
 #define CAN_DETOUR true
 extern struct detour *volatile detour; /* NULL: there is none */
 
+bool detour_is_possible_at(uintptr_t pc, struct detour_code *code);
 /* An instruction that the thread will probably reach from `frame`. 0: none was found. */
 uintptr_t detour_find(const ucontext_t *frame, struct detour_code *code);
 uintptr_t detour_find_elsewhere(const ucontext_t *frame, struct detour_code *code); /* perhaps outside its loop */
@@ -75,9 +76,15 @@ uint32_t frame_flags(const ucontext_t *frame);           /* the results of arith
 void frame_set_flags(ucontext_t *frame, uint32_t flags);
 bool frame_is_stepping(const ucontext_t *frame);
 uint64_t vectors_digest(void); /* vectors.c: of the program's other registers; only during a visit */
+
+/* touched.c */
+void touched_begin(void);
+void touched_note(ucontext_t *frame);                     /* before each instruction */
+const struct changed_page *touched_list(uint32_t *pages); /* NULL: there were too many */
 #else
 #define CAN_DETOUR false
 static struct detour *const volatile detour;
+#define detour_is_possible_at(pc, code) ((void)(pc), (void)(code), false)
 #define detour_find(frame, code) ((void)(frame), (void)(code), 0ul)
 #define detour_find_elsewhere detour_find
 #define detour_fits(site, code) ((void)(site), (void)(code), false)
@@ -93,6 +100,9 @@ static struct detour *const volatile detour;
 #define frame_set_flags(frame, flags) ((void)(frame), (void)(flags))
 #define frame_is_stepping(frame) false
 #define vectors_digest() 0ul
+#define touched_begin() ((void)0)
+#define touched_note(frame) ((void)(frame))
+#define touched_list(pages) (*(pages) = 0, NULL)
 #endif
 
 static inline uint64_t detour_visits(void)
@@ -113,6 +123,7 @@ struct whole_anchor {
     const struct changed_page *page;
     uint64_t next_visit;  /* that anchor_seek examines */
     uint64_t close_until; /* It examines each visit up to this one. */
+    uint64_t round;       /* of a wait: anchor_round_digest at the visit before */
 };
 
 static inline uint32_t approach_digest(uint64_t digest)
@@ -130,6 +141,8 @@ uint64_t anchor_digest(const struct anchor *a, const struct visit *v);
 uint64_t anchor_key_value(uint64_t key, const struct visit *v);
 void anchor_take(struct whole_anchor *w, const struct visit *v, uint64_t key); /* `w` has its words and pages. */
 bool anchor_matches(const struct whole_anchor *w, const struct visit *v);
+/* Of all registers and of the anchor's whole pages. A thread waits if two visits in a row have the same. */
+uint64_t anchor_round_digest(const struct whole_anchor *w, const struct visit *v);
 void anchor_seek_begin(struct whole_anchor *w, uint64_t first_visit); /* It takes over the detour's filter and count. */
 bool anchor_seek(struct whole_anchor *w, const struct visit *v);      /* for each reported visit; true: it matches */
 void anchor_check_words(struct anchor *a);                            /* drops those that are not mapped */
@@ -143,6 +156,7 @@ struct anchor_search {
 };
 extern struct anchor_search anchor_found;
 void anchor_search_begin(uint64_t unobserved_ns, bool is_wait_loop);
+void anchor_search_try_touched(void); /* after anchor_search_begin: touched.c has seen one round of the loop */
 /* Takes a snapshot if one is due, with or without a detour. The thread must be in the program or at a visit. It has
  * made no record for `quiet_ns`, and others have waited for `waited_ns`. Returns the processor time that it took. */
 uint64_t anchor_search_look(uint64_t quiet_ns, uint64_t waited_ns);
@@ -161,9 +175,14 @@ uint64_t anchor_search_patience(void); /* ns without a visit after which the sit
 /* Goes by address, until `take` returns false. Of a larger mapping it lists only `end_bytes` at each end. True: it has
  * listed all. */
 bool pages_each(size_t end_bytes, bool (*take)(const uint64_t *page));
+uint64_t page_digest(const uint64_t *word); /* 0 for a page of zeros */
 /* A signal frame has gaps that the kernel does not write. And the kernel may already have answered another thread's
  * call, which a replay does only at that thread's record. */
 bool memory_may_differ(uintptr_t from, size_t bytes);
+
+/* memory_digest.c */
+bool memory_digest_is_affordable(uint64_t ns);
+uint64_t memory_digest(void);
 
 /* changes.c */
 bool changes_begin(void);                                             /* takes the snapshot; false: there is no room */
@@ -185,6 +204,13 @@ bool preempt_look(ucontext_t *frame);      /* false: interrupt_timed.c has to st
 bool preempt_visit(const struct visit *v); /* true: the stub traps, for preempt_stop */
 void preempt_stop(ucontext_t *frame);
 void preempt_drop_site(void); /* from a fault: it is too slow */
+
+/* preempt.c: in the simulator */
+void preempt_observe(void); /* at each probe */
+/* The thread will stop at `site`, unless it leaves that code or makes a record. touched.c has seen one round of its
+ * loop. With `site` 0 it stops anywhere. The stop calls spin_preempted. False: it cannot be stopped exactly. */
+bool preempt_ask(uintptr_t site, const struct detour_code *code);
+bool preempt_is_asked(void);
 
 /* preempt_replay.c */
 bool preempt_replay_expect(uint8_t *fields); /* false: interrupt_timed.c has to find the place */

@@ -3,6 +3,8 @@
  * when the jump is in place (tracer/tracer_detour.c). */
 #include "shim/preempt.h"
 
+#include "shim/holds.h"
+
 #define ARGUMENT_PREEMPTION 6 /* replay_file.argument: the order of threads */
 
 static struct {
@@ -127,13 +129,14 @@ bool preempt_replay_visit(const struct visit *v)
     if (detour_visits() != sought.goal)
         return false;
 
-    sought.has_other_registers = visit_digest(v) != sought.point.registers;
+    sought.has_other_registers = !sought.whole.anchor.is_wait && visit_digest(v) != sought.point.registers;
     return true;
 }
 
 static void give_way(ucontext_t *frame)
 {
     const bool yields = sought.flags & PREEMPTION_YIELDS;
+    const bool holds = sought.flags & PREEMPTION_HOLDS;
     uint8_t *fields;
     /* Processors differ in the flags that an instruction leaves undefined, and Go's handler saves them on the stack. */
     if (!(sought.flags & PREEMPTION_PASSES))
@@ -143,6 +146,8 @@ static void give_way(ucontext_t *frame)
     trace_pass();
 
     const int next = trace_look(&fields);
+    if (holds && next == TRACE_HOLD)
+        hold_replay(frame);
     if (yields && next == TRACE_SWITCH)
         trace_switch();
     if (yields && (!next || shim_world != WORLD_TRACE)) /* The stream ends while the thread waits for its turn. */
@@ -214,27 +219,34 @@ static void point_check(uint8_t *fields)
                    "the thread did not reach the state in which it was preempted", expected, got);
 }
 
+/* A tracer changes the memory, and asks for no verification. */
+static bool has_other_memory(void)
+{
+    const bool is_traced = stream.file->wait_for_debugger;
+    return sought.flags & PREEMPTION_COMPARES && !is_traced && memory_digest() != sought.point.memory;
+}
+
 static enum doubt doubt_of(uint8_t *fields)
 {
     if (was_sought_exactly())
-        return sought.flags & PREEMPTION_UNVERIFIED ? DOUBT_UNVERIFIED : DOUBT_NONE;
+        return sought.flags & PREEMPTION_UNVERIFIED || has_other_memory() ? DOUBT_UNVERIFIED : DOUBT_NONE;
 
     int64_t field[INTERRUPTED_ARRIVALS];
     for (int i = 0; i < INTERRUPTED_ARRIVALS; i++)
         field[i] = trace_int(&fields);
     const bool is_before_hold = trace_elements() == 1 + INTERRUPTED_FLAGS;
-    if (is_before_hold) /* The simulator does not count the rounds of a loop that polls. */
+    if (is_before_hold) /* A loop that the simulator could neither count nor patch. */
         return field[INTERRUPTED_WAITS] ? DOUBT_ROUGH : DOUBT_NONE;
     return field[INTERRUPTED_STEPS] ? DOUBT_NONE : DOUBT_ROUGH;
 }
 
 void preempt_replay_passed(uint8_t *fields)
 {
-    detour_clear();
     if (was_sought_exactly())
         point_check(fields);
 
-    const enum doubt kind = doubt_of(fields);
+    const enum doubt kind = doubt_of(fields); /* The recorder took its digest with the detour in place. */
+    detour_clear();
     if (kind) {
         doubt.kind = kind;
         doubt.event = stream.events;

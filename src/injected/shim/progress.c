@@ -29,21 +29,9 @@ static struct table {
     struct page page[PAGES_MOST + 2]; /* from 1 on, so that each has two neighbours */
 } *table;
 
-static uint64_t page_sum(const uint64_t *word)
-{
-    uint64_t lane[4] = {0};
-    for (size_t i = 0; i < PAGE_WORDS; i += 4) {
-        lane[0] = digest_add(lane[0], word[i]);
-        lane[1] = digest_add(lane[1], word[i + 1]);
-        lane[2] = digest_add(lane[2], word[i + 2]);
-        lane[3] = digest_add(lane[3], word[i + 3]);
-    }
-    return digest_add(digest_add(digest_add(lane[0], lane[1]), lane[2]), lane[3]);
-}
-
 static bool page_add(const uint64_t *at)
 {
-    table->page[++table->pages] = (struct page){at, page_sum(at)};
+    table->page[++table->pages] = (struct page){at, page_digest(at)};
     return table->pages < table->pages_most;
 }
 
@@ -83,7 +71,7 @@ static void changing_add(bool are_inner)
 void progress_find_pages(void)
 {
     for (struct page *p = table->page + 1; p <= table->page + table->pages; p++)
-        p->sum = p->sum != page_sum(p->at);
+        p->sum = p->sum != page_digest(p->at);
     changing_add(false);
     changing_add(true);
 }

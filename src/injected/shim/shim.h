@@ -85,6 +85,7 @@ struct thread_preemption {
     uint64_t looked_at;
     uint64_t wanted_at;          /* A thread or a signal has waited since then; 0: none waits. */
     uint64_t wait_loop_tried_at; /* stream.events */
+    uint64_t asked_at;           /* stream.events when the simulator asked it to stop */
     volatile uint64_t paused;    /* How long the machine has paused during its searches for an anchor. */
     uint64_t search_time;        /* The latest time that a search has read. */
 };

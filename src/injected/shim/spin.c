@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "shim/door.h"
+#include "shim/preempt.h"
 #include "shim/spin_probe.h"
 
 #define READS_AT_FIRST 500000 /* A program that merely measures 50 ms in a loop is left alone. */
@@ -26,9 +27,7 @@
 #define CALLS_AT_FIRST 1000000 /* A test may fill a buffer with rand(). */
 #define CALLS_LATER 10000      /* in a millisecond, so that a call takes as long as a clock read */
 #define LOOP_FUTEXES 8         /* between two waits in a loop */
-#define ARRIVALS_EXACT 8       /* with equal registers, after which a replay takes the loop for the one that waits */
-#define ARRIVALS_LOOSE 256
-#define WAIT_MOST 1000000u /* ns */
+#define WAIT_MOST 1000000u     /* ns */
 #define WAITS_SHORT 100
 
 static uint32_t reads;
@@ -74,17 +73,16 @@ static uint64_t wait_length(bool reads_clock)
 }
 
 /* Returns whether to look at the loop again at once. */
-static bool thread_wait(ucontext_t *frame, bool is_exact)
+static bool thread_wait(struct hold h)
 {
-    const uint64_t ns = wait_length(!frame);
-    struct hold h = {.kind = HOLD_SPIN, .ns = ns, .place = "", .frame = frame};
-    h.arrivals = is_exact ? ARRIVALS_EXACT : ARRIVALS_LOOSE;
-    h.registers = is_exact ? frame_kept(frame) : 0;
+    h.kind = HOLD_SPIN;
+    h.ns = wait_length(!h.frame);
+    h.place = "";
     all_waits++;
     calls_forget();
-    simulated->charged += frame ? 0 : ns;
-    if (frame)
-        simulated_registers_note(frame);
+    simulated->charged += h.frame ? 0 : h.ns;
+    if (h.frame)
+        simulated_registers_note(h.frame);
     const uint32_t before = waits;
     const bool is_over = hold_make(&h);
     waits = before + 1;
@@ -142,7 +140,7 @@ static void read_count(uint32_t weight)
     if (most <= READS_POLLING)
         waits = WAITS_SHORT;
     polling.waits++;
-    thread_wait(NULL, false);
+    thread_wait((struct hold){0});
     polling.last = simulated->now;
 }
 
@@ -159,7 +157,7 @@ void spin_gate_entered(void)
     if (++calls.count < (calls.have_waited ? CALLS_LATER : CALLS_AT_FIRST) && !calls.are_overdue)
         return;
     calls.have_waited = true;
-    thread_wait(NULL, false);
+    thread_wait((struct hold){0});
 }
 
 /* Lets a loop end that measures its own speed: simulate/calibration.h. */
@@ -234,10 +232,12 @@ bool spin_collects(struct hold *h)
     return true;
 }
 
-bool spin_wait(ucontext_t *frame, enum spin_rule rule, bool is_exact)
+bool spin_wait(struct hold h, enum spin_rule rule)
 {
     self.loop_futexes = rule == SPIN_SHORT ? 0 : LOOP_FUTEXES;
-    return thread_wait(frame, is_exact);
+    const bool goes_on = thread_wait(h);
+    self.preemption.looked_at = processor_time();
+    return goes_on;
 }
 
 uint64_t spin_luck(void)
@@ -247,12 +247,19 @@ uint64_t spin_luck(void)
 
 void spin_suspected(ucontext_t *frame)
 {
+    if (preempt_is_asked()) { /* The search for an anchor has a timer, which may have rung inside the gate. */
+        if (!self.preemption.has_detour)
+            interrupt_rings(frame);
+        return;
+    }
+
     const bool is_busy = self.depth || self.passes || probe_is_under_way() || process_vfork_child;
     if (!simulated || shim_world != WORLD_LIVE || is_busy || loader_has(frame_pc(frame)))
         return;
     simulated_registers_note(frame);
     if (simulated->spin_rule == SPIN_SAMPLE)
         return;
+    preempt_observe();
 
     /* A replay counts a thread's arrivals from its last record. So a loop that makes records must stop at a call. */
     const bool makes_calls = calls.count != calls.probed;
@@ -265,5 +272,5 @@ void spin_suspected(ucontext_t *frame)
     else if (makes_calls)
         calls.are_overdue = true;
     else
-        spin_wait(frame, rule, false);
+        probe_force(frame, rule);
 }

@@ -101,8 +101,8 @@ static uint8_t *visits_of(uint32_t place)
     return &simulated->spin_path.visits[place_hash(place, 0) % SPIN_PATH_SLOTS];
 }
 
-/* A replay finds the stop by its address alone, so that address should occur once in a round. Each wait draws another
- * such address, since the thread may hold a lock at most of them. Returns the first such step after `step`. */
+/* The stop must not depend on where the probe began, so its address should occur once in a round. Each wait draws
+ * another such address, since the thread may hold a lock at most of them. Returns the first such step after `step`. */
 static uint32_t stop_choose(uint32_t period, uint32_t step)
 {
     const uint32_t *place = simulated->spin_path.place;
@@ -124,10 +124,20 @@ static uint32_t stop_choose(uint32_t period, uint32_t step)
     return best;
 }
 
+uint32_t path_period(void)
+{
+    return path.loop->period;
+}
+
+uint32_t path_place(uint32_t step)
+{
+    return simulated->spin_path.place[step % path.loop->period];
+}
+
 enum path_state path_step(uint32_t step, uint32_t traps, uintptr_t pc, uint64_t tested)
 {
     struct spin_path *p = &simulated->spin_path;
-    if (path.loop && (uint32_t)pc != p->place[step % path.loop->period])
+    if (path.loop && (uint32_t)pc != path_place(step))
         return PATH_IS_NO_WAIT;
     if (path.loop)
         return step == path.stop_at ? PATH_STOPS : PATH_GOES_ON;

@@ -1,6 +1,9 @@
 /* A probe single-steps a thread that computes. If its states repeat, the thread waits. It then stops at a point of the
  * cycle that does not depend on when the signal came, so the same seed still gives the same run. This file finds short
- * cycles, and spin_path.c finds longer ones. */
+ * cycles, and spin_path.c finds longer ones.
+ *
+ * A replay must stop in the same round. A probe that follows a wait has seen each step since that record, so it counts
+ * the arrivals. Any other probe surveys one more round, and then lets preempt.c stop the thread. */
 #include "shim/spin_probe.h"
 
 #include "shim/door.h"
@@ -12,6 +15,8 @@
 #define STEPS_LEAST 16
 #define REPEATS 4
 #define STACK_WORDS 16
+#define ARRIVALS_EXACT 8 /* with equal registers, after which a replay takes a rough stop for found */
+#define ARRIVALS_LOOSE 256
 
 static uintptr_t counting_loop; /* where a loop that counts its iterations was stopped last */
 
@@ -22,8 +27,20 @@ static struct {
     bool follows_path;
     uint64_t result;  /* that the flags come from, as far as it is known */
     uint32_t stop_at; /* the step at which the thread waits; 0: not decided yet */
-    bool is_exact;
+    uint32_t period;  /* of a short cycle */
+    bool is_exact;    /* Its registers repeat. */
+    bool follows_wait;
+    bool is_forced;
 } probe;
+
+/* The round after the step at which the thread should have stopped. */
+static struct {
+    uint32_t steps_left; /* 0: there is no survey */
+    uintptr_t first;
+    uintptr_t site; /* the first instruction that has room for a detour */
+    struct detour_code code;
+} survey;
+
 static uint64_t exact[STEPS_MOST] LARGE;  /* all registers, and the top of the stack */
 static uint64_t branch[STEPS_MOST] LARGE; /* the instruction, and the flags if it is a conditional branch */
 static uint64_t place[STEPS_MOST] LARGE;
@@ -106,8 +123,8 @@ static uint32_t cycle_begin(uint32_t period)
     return lowest;
 }
 
-/* A replay waits for several arrivals in a row with equal registers. They never come in a function that the cycle calls
- * with different registers, such as an unlock. */
+/* The stop should have the same registers at each arrival. That excludes a function that the cycle calls with different
+ * registers, such as an unlock. */
 static bool can_be_replayed(uint32_t step, uint32_t period)
 {
     for (uint32_t i = 0; i < period; i++)
@@ -135,18 +152,20 @@ static void probe_decide(void)
     uint32_t stop = (begin + (uint32_t)(spin_luck() % period)) % period;
     for (uint32_t tried = 0; probe.is_exact && tried < period && !can_be_replayed(stop, period); tried++)
         stop = (stop + 1) % period;
+    probe.period = period;
     probe.stop_at = (probe.steps / period + 1) * period + stop;
 }
 
 bool probe_is_under_way(void)
 {
-    return probe.most || probe.follows_path;
+    return probe.most || probe.follows_path || survey.steps_left;
 }
 
 static void probe_end(ucontext_t *frame)
 {
     probe.most = 0;
     probe.follows_path = false;
+    survey.steps_left = 0;
     frame_step(frame, false);
 }
 
@@ -165,6 +184,7 @@ void probe_begin(ucontext_t *frame, enum spin_rule rule, uint32_t steps, bool ha
     state_note(frame, 0, is_branch);
     probe.rule = rule;
     probe.steps = probe.traps = probe.stop_at = 0;
+    probe.is_exact = probe.follows_wait = probe.is_forced = false;
     probe.most = steps < STEPS_MOST ? steps : STEPS_MOST - 1;
     probe.follows_path = path_begin(rule, has_worked, spin_luck());
     if (probe.follows_path)
@@ -172,14 +192,83 @@ void probe_begin(ucontext_t *frame, enum spin_rule rule, uint32_t steps, bool ha
     frame_step(frame, probe_is_under_way());
 }
 
-/* `steps`: as many as it took to find a short cycle. */
-static void probe_stop(ucontext_t *frame, bool is_exact, uint32_t steps)
+/* ---- stopping ---- */
+
+/* The next probe gets as many steps as it took to find a short cycle. */
+static void thread_stop(struct hold h)
 {
-    probe_end(frame);
     const enum spin_rule next = probe.rule == SPIN_SHORT ? SPIN_SHORT : SPIN_KNOWN;
-    if (spin_wait(frame, next, is_exact))
-        probe_begin(frame, next, steps, false);
+    if (!spin_wait(h, next) || probe.is_forced)
+        return;
+    probe_begin(h.frame, next, probe.stop_at, false);
+    probe.follows_wait = true;
 }
+
+void spin_preempted(ucontext_t *frame, bool is_recorded)
+{
+    thread_stop((struct hold){.frame = frame,
+                              .is_preempted = is_recorded,
+                              .is_rough = !is_recorded,
+                              .arrivals = probe.is_exact ? ARRIVALS_EXACT : ARRIVALS_LOOSE,
+                              .registers = probe.is_exact ? frame_kept(frame) : 0});
+}
+
+void probe_force(ucontext_t *frame, enum spin_rule rule)
+{
+    probe.rule = rule;
+    probe.is_exact = false;
+    probe.is_forced = true;
+    if (!preempt_ask(0, NULL))
+        spin_preempted(frame, false);
+}
+
+static void survey_step(ucontext_t *frame)
+{
+    if (!survey.site && detour_is_possible_at(frame_pc(frame), &survey.code))
+        survey.site = frame_pc(frame);
+    touched_note(frame);
+    if (--survey.steps_left)
+        return;
+
+    probe_end(frame);
+    const bool has_left_loop = frame_pc(frame) != survey.first;
+    if (!has_left_loop && !(survey.site && preempt_ask(survey.site, &survey.code)))
+        spin_preempted(frame, false);
+}
+
+static uint32_t place_at(uint32_t step)
+{
+    return probe.stop_at ? (uint32_t)place[step % probe.period] : path_place(step);
+}
+
+/* 0: a breakpoint may count otherwise, because the instruction repeats itself. */
+static uint32_t arrivals_count(uintptr_t pc)
+{
+    uint32_t arrivals = 0;
+    for (uint32_t step = 0; step <= probe.steps; step++) {
+        if (place_at(step) == (uint32_t)pc && place_at(step + 1) == (uint32_t)pc)
+            return 0;
+        arrivals += place_at(step) == (uint32_t)pc;
+    }
+    return arrivals;
+}
+
+static void probe_stop(ucontext_t *frame)
+{
+    const uint32_t arrivals = probe.follows_wait ? arrivals_count(frame_pc(frame)) : 0;
+    if (arrivals) {
+        probe_end(frame);
+        thread_stop((struct hold){.frame = frame, .arrivals = arrivals});
+        return;
+    }
+
+    survey =
+        (typeof(survey)){.steps_left = 1 + (probe.stop_at ? probe.period : path_period()), .first = frame_pc(frame)};
+    touched_begin();
+    survey_step(frame);
+}
+
+/* ---- stepping ---- */
 
 static void cycle_step(const ucontext_t *frame, bool is_branch)
 {
@@ -197,13 +286,19 @@ static void probe_step(ucontext_t *frame)
 {
     bool is_branch;
     probe.steps++;
-    if (probe.stop_at) {
-        if (probe.steps == probe.stop_at)
-            probe_stop(frame, probe.is_exact, probe.steps);
-        return;
-    }
     if (loader_has(frame_pc(frame)) || !instruction_look(frame, &is_branch)) {
         probe_end(frame);
+        return;
+    }
+    if (survey.steps_left) {
+        survey_step(frame);
+        return;
+    }
+    if (probe.stop_at) {
+        if ((uint32_t)frame_pc(frame) != place_at(probe.steps))
+            probe_end(frame);
+        else if (probe.steps == probe.stop_at)
+            probe_stop(frame);
         return;
     }
 
@@ -212,8 +307,8 @@ static void probe_step(ucontext_t *frame)
     const enum path_state state =
         probe.follows_path ? path_step(probe.steps, probe.traps, frame_pc(frame), tested) : PATH_IS_NO_WAIT;
     probe.follows_path = state == PATH_GOES_ON;
-    if (state == PATH_STOPS)
-        probe_stop(frame, false, 0);
+    if (state == PATH_STOPS && !probe.stop_at)
+        probe_stop(frame);
     else if (!probe_is_under_way())
         probe_end(frame);
 }

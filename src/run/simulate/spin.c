@@ -112,7 +112,7 @@ void process_called(const struct machine *m, const struct process *p, char *text
 
 /* ---- waiting in a loop: shim/spin.c ---- */
 
-#define LOOK_FIRST (20 * MILLISECOND)
+#define LOOK_FIRST ((uint64_t)SPIN_FIRST_LOOK)
 #define LOOK_AGAIN (MILLISECOND / 2) /* once some thread has waited in a loop */
 #define COMPUTES_LONG (SECOND / 2)
 #define SPINS_MOST (60 * SECOND) /* simulated time; a loop that waits longer never ends */

@@ -220,6 +220,8 @@ static void put_preemption(const struct trace_event *e, FILE *out)
 {
     const int64_t flags = e->field[INTERRUPTED_FLAGS];
     const char *what = e->field[INTERRUPTED_WAITS] ? "preempted while waiting at" : "preempted at";
+    if (flags & PREEMPTION_HOLDS)
+        what = "interrupted at";
     fprintf(out, "%s 0x%" PRIx64, flags & PREEMPTION_PASSES ? "keeps computing past" : what, (uint64_t)e->field[INTERRUPTED_PC]);
     if (flags & PREEMPTION_UNVERIFIED)
         fputs(" (not verified as unique)", out);

@@ -175,7 +175,7 @@ static void print_preemptions(const struct census *census, bool color)
     if (census->timed)
         printf("      %" PRIu64 " at a point that a replay finds by time\n", census->timed);
     if (census->polling)
-        printf("      %" PRIu64 " in a loop that polls, whose rounds the simulator does not count\n", census->polling);
+        printf("      %" PRIu64 " in a loop whose rounds the simulator could not count\n", census->polling);
     puts("      A replay may diverge after them. See docs/limits.md.");
 }
 

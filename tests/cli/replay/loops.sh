@@ -7,4 +7,5 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
 [ "$(uname -m)" = x86_64 ] || { echo "only x86-64 preempts exactly"; exit 77; }
 python3 -B "$here/loops/check.py" "$1" 1-16 --keep wrong
+python3 -B "$here/loops/check.py" "$1" 1-6 --simulate --keep wrong
 leave

@@ -76,12 +76,22 @@ expect 1 "$drd" replay random.drd
 has "diverged at n@$event, .* in interrupted"
 has 'did not reach the state in which it was preempted'
 
-# An earlier round had the same state, except for a word that the recorder did not watch.
-record unverified -- "$node" repeats-out-of-sight
+# An earlier round had the same state, except for a word that the recorder did not watch. A replay then compares all
+# memory. It may find the right round, because it skips as many visits as the recorder has counted.
+record compared -- "$node" repeats-out-of-sight
+expect 0 "$drd" show compared.drd
+lacks INEXACT
+if "$drd" replay compared.drd >out 2>err; then
+    has 'identical to the end'
+else
+    has 'likely cause: at event .* could not verify|events: not verified'
+fi
+
+# That takes too long in a larger process.
+record unverified -- "$node" repeats-in-huge
 event=$(sed -n '/not verified as unique/s/^n@\([0-9]*\) .*/\1/p' unverified.log)
 expect 0 "$drd" show --json unverified.drd
 grep -q '"unverified": *1' out || wrong "drd show does not count the unverified point"
-# The replay may still find the right round: it skips as many visits as the recorder has counted.
 if "$drd" replay unverified.drd >out 2>err || [ $? -eq 2 ]; then
     has 'events: not verified'
     has '^1 inexact preemption'

@@ -15,6 +15,7 @@ ends() {
     rm -f run.drd
     expect 0 "$drd" simulate --seed 1 --patience 1 -o run.drd -- "$@"
     expect 0 "$drd" replay run.drd
+    has 'identical to the end'
     "$drd" log run.drd >events
 }
 
@@ -31,9 +32,7 @@ done
 ends "$pollers" crowd
 expect 0 "$drd" show run.drd
 has ' [0-9]{2,3}  hold' # There are thousands if each wake shortens the waits.
-has 'in a loop that polls, whose rounds the simulator does not count'
-expect 2 "$drd" replay run.drd
-has 'inexact preemptions: the calls match, but the memory may differ'
+lacks INEXACT
 ends "$pollers" draw
 ends "$pollers" spinlock
 ends "$pollers" random

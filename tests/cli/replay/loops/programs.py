@@ -146,14 +146,14 @@ class Counter:
 
 
 class Program:
-    def __init__(self, seed, has_avx):
+    def __init__(self, seed, has_avx, has_processor_timers):
         draw = random.Random(seed)
         kinds = [kind for kind in KINDS if has_avx or kind != "avx"]
         self.steps, self.rounds = (
             Counter(name, draw.choice(kinds), draw.random() < 0.5) for name in ("steps", "rounds")
         )
         self.place = draw.choice(list(PLACES))
-        self.ending = draw.choice(ENDINGS)
+        self.ending = draw.choice([e for e in ENDINGS if has_processor_timers or e != "processor timer"])
         self.shape = draw.choice(SHAPES)
         is_slow = draw.random() < 0.5  # A round then outlasts the time for which DRD watches it.
         self.length = int(10 ** (draw.uniform(6.5, 7.7) if is_slow else draw.uniform(1, 6.5)))

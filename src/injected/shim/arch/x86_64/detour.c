@@ -124,22 +124,31 @@ static uintptr_t walk_start(const ucontext_t *frame)
     return returns ? caller : frame_pc(frame);
 }
 
+bool detour_is_possible_at(uintptr_t pc, struct detour_code *found)
+{
+    uint8_t around[2 * NEARBY + 2] = {0};
+    uint8_t *code = around + NEARBY;
+    shim_copy(around, (void *)(pc - NEARBY), NEARBY);
+    shim_copy(code, (void *)pc, NEARBY + 2);
+
+    const size_t length = covered_length(code);
+    const bool is_on_one_page = pc % PAGE_BYTES <= PAGE_BYTES - DETOUR_JUMP;
+    if (!length || length > sizeof found->byte || !is_on_one_page || has_branch_into_jump(code) || is_shared(pc))
+        return false;
+
+    *found = (struct detour_code){.length = (uint8_t)length};
+    memcpy(found->byte, code, length);
+    return true;
+}
+
 static uintptr_t site_find(uintptr_t pc, struct detour_code *found)
 {
     for (int n = 0; n < AHEAD_MOST && !loader_has(pc) && !is_shared(pc); n++) {
-        uint8_t around[2 * NEARBY + 2] = {0};
-        uint8_t *code = around + NEARBY;
-        shim_copy(around, (void *)(pc - NEARBY), NEARBY);
-        shim_copy(code, (void *)pc, NEARBY + 2);
-
-        const size_t length = covered_length(code);
-        const bool is_on_one_page = pc % PAGE_BYTES <= PAGE_BYTES - DETOUR_JUMP;
-        if (length && length <= sizeof found->byte && is_on_one_page && !has_branch_into_jump(code)) {
-            *found = (struct detour_code){.length = (uint8_t)length};
-            memcpy(found->byte, code, length);
+        if (detour_is_possible_at(pc, found))
             return pc;
-        }
 
+        uint8_t code[2 * INSTRUCTION_MOST] = {0};
+        shim_copy(code, (void *)pc, INSTRUCTION_MOST);
         const struct instruction i = instruction_read(code);
         if (i.flow == FLOW_UNKNOWN)
             return 0;

@@ -84,6 +84,13 @@ static void operands_decode(struct instruction *in)
     in->is_relative = !has_base && !has_sib;
 }
 
+uint64_t emulate_operand_address(ucontext_t *frame, const uint8_t *modrm, uint8_t rex)
+{
+    struct instruction in = {.frame = frame, .next = modrm, .rex = rex};
+    operands_decode(&in);
+    return in.address;
+}
+
 static void opcode_set(struct instruction *in, enum operation operation, enum source source, unsigned constant)
 {
     in->operation = operation;
