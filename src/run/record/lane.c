@@ -72,12 +72,21 @@ static const struct store_process *row_of(const struct lanes *l, uint32_t proces
     return process && process < l->count && l->lane[process].row.node ? &l->lane[process].row : NULL;
 }
 
+static bool lane_name(struct lanes *l, uint32_t process)
+{
+    struct store_process *row = &l->lane[process].row;
+    const struct spool_process *slot = spool_slot(l->spool, process);
+    char node[SPOOL_NAME + 1] = "", program[SPOOL_NAME + 1] = "";
+    snprintf(node, sizeof node, "%.*s", SPOOL_NAME, slot->node < SPOOL_NODES ? l->spool->run->node[slot->node] : "");
+    snprintf(program, sizeof program, "%.*s", SPOOL_NAME, slot->name);
+    return naming_assign(&l->naming, row, node, program, row_of(l, row->parent));
+}
+
 bool lane_adopt(struct lanes *l, uint32_t process, struct drd_error *e)
 {
     struct lane *lane = &l->lane[process];
     const struct spool_process *slot = spool_slot(l->spool, process);
-    char node[SPOOL_NAME + 1] = "", program[SPOOL_NAME + 1] = "";
-    snprintf(node, sizeof node, "%.*s", SPOOL_NAME, slot->node < SPOOL_NODES ? l->spool->run->node[slot->node] : "");
+    char program[SPOOL_NAME + 1] = "";
     snprintf(program, sizeof program, "%.*s", SPOOL_NAME, slot->name);
     lane->row.number = process;
     lane->row.parent = slot->parent < process ? slot->parent : 0;
@@ -89,7 +98,7 @@ bool lane_adopt(struct lanes *l, uint32_t process, struct drd_error *e)
     if (process == 0) {
         lane->row.incarnation = 1;
         lane->row.node = strdup("drd");
-    } else if (!naming_assign(&l->naming, &lane->row, node, program, row_of(l, lane->row.parent))) {
+    } else if (!lane_name(l, process)) {
         return error_set(e, DRD_EXIT_CANNOT, "out of memory");
     }
     if (slot->reason == SPOOL_REASON_NODES)
@@ -492,12 +501,17 @@ bool lanes_close(struct lanes *l, struct drd_error *e)
     size_t count = 0;
     if (!row)
         return error_set(e, DRD_EXIT_CANNOT, "out of memory");
-    for (uint32_t i = 0; i < l->count; i++)
+
+    /* The order of adoption depends on the machine. In a simulation, the order of numbers follows from the seed. */
+    bool is_named = true;
+    naming_restart(&l->naming);
+    for (uint32_t i = 0; i < l->count && is_named; i++)
         if (l->lane[i].row.node) {
             row[count++] = &l->lane[i].row;
             l->lane[i].changed = true;
+            is_named = !i || lane_name(l, i);
         }
-    const bool is_named = naming_apply(&l->naming, row, count);
+    is_named = is_named && naming_apply(&l->naming, row, count);
     if (is_named)
         naming_close(row, count);
     free(row);

@@ -27,6 +27,12 @@ void naming_fini(struct naming *n)
     *n = (struct naming){0};
 }
 
+void naming_restart(struct naming *n)
+{
+    for (size_t i = 0; i < n->count; i++)
+        n->list[i].count = 0;
+}
+
 static struct naming_count *find(struct naming *n, const char *name, bool program)
 {
     for (size_t i = 0; i < n->count; i++)

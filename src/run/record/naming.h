@@ -25,6 +25,8 @@ void naming_fini(struct naming *n);
 void naming_give(struct naming *n, uint32_t process, const char *node);
 bool naming_apply(struct naming *n, struct store_process **list, size_t count);
 
+void naming_restart(struct naming *n); /* forgets the names that naming_assign has counted */
+
 /* Fill p->node and p->incarnation. `node` is DRD_NODE or "", `program` the base name, `parent` NULL where unknown. */
 bool naming_assign(struct naming *n, struct store_process *p, const char *node, const char *program,
                    const struct store_process *parent);
