@@ -258,6 +258,7 @@ void follow_close(struct follow *f)
         free(f->lane[i].kept.data);
         free(f->lane[i].draft.data);
         free(f->lane[i].inner_stamps.data);
+        greetings_fini(&f->lane[i].greetings);
     }
     store_processes_free(f->row, f->count);
     free(f->lane);

@@ -119,7 +119,7 @@ static bool name_made(struct follow *f, struct lane *l, struct task *t, const st
 
 /* ---- data ---- */
 
-static struct trace_bytes data_read(const struct trace_event *event)
+struct trace_bytes call_data_read(const struct trace_event *event)
 {
     struct trace_bytes out = event->output[1];
     size_t n = (size_t)event->result;
@@ -128,7 +128,7 @@ static struct trace_bytes data_read(const struct trace_event *event)
     return out;
 }
 
-static bool only_looked(const struct trace_event *event)
+bool call_only_looked(const struct trace_event *event)
 {
     return (event->code == SYS_recvfrom && event->argument[3] & MSG_PEEK) || (event->code == SYS_recvmsg && event->argument[2] & MSG_PEEK);
 }
@@ -145,8 +145,8 @@ static bool read_apply(struct follow *f, struct lane *l, struct task *t, const s
 {
     struct file *file = file_of(t, event->argument[0]);
     size_t n = (size_t)event->result, here;
-    struct trace_bytes was = data_read(event);
-    if (!file || !n || only_looked(event))
+    struct trace_bytes was = call_data_read(event);
+    if (!file || !n || call_only_looked(event))
         return true;
     if (file->inode) {
         file->place += n;
@@ -160,8 +160,8 @@ static bool read_apply(struct follow *f, struct lane *l, struct task *t, const s
     free(data);
     if (!same)
         return follow_fail(f, l, event,
-                           "the data differs from what was sent: an unrecorded process took part, or two clients "
-                           "connected to a Unix socket at once; repeat the failure with drd shrink, and change that run");
+                           "the data differs from what was sent: an unrecorded process took part, or two clients of a "
+                           "Unix socket began with the same bytes; repeat the failure with drd shrink, and change that run");
     if (counts && (got < 0 || (size_t)got < n))
         file->kind == &file_socket ? socket_owe(file, n - (size_t)(got < 0 ? 0 : got)) : pipe_owe(file, n - (size_t)(got < 0 ? 0 : got));
     return true;
@@ -264,7 +264,8 @@ bool connection_ready(struct follow *f, struct lane *l, const struct trace_event
         return socket_listens(f->m, &l->connects_to);
     if (event->field[1] != 1 || !l->listener)
         return true;
-    return socket_waits(l->listener, address_take(event->field_bytes[3], &from) ? &from : NULL);
+    const struct greeting *own = greeting_find(&l->greetings, event->sequence, event->field[0]);
+    return socket_waits(l->listener, address_take(event->field_bytes[3], &from) ? &from : NULL, own);
 }
 
 bool connection_comes(struct follow *f, const struct lane *l)
@@ -286,9 +287,11 @@ bool connect_pending(struct follow *f, struct lane *l, struct task *t, const str
     long result = as_it_is(f, t, &connect);
     f->now = now;
     bool fine = result == 0 || result == ANSWER_WAIT || result == -EINPROGRESS || result == -EISCONN || result == -EALREADY;
+    struct file *file = file_of(t, l->connects);
+    if (fine && file && file->kind == &file_socket)
+        socket_greets(file, greeting_find(&l->greetings, event->sequence, l->connects));
     if (fine || l->connect_result)
         return true;
-    struct file *file = file_of(t, l->connects);
     struct trace_bytes there = connect.input[1];
     if (file && file->kind == &file_socket && pairs_have(&f->listened, there, there))
         return socket_orphan(f->m, file), true;
@@ -302,7 +305,8 @@ bool connection_apply(struct follow *f, struct lane *l, struct task *t, const st
     address_take(event->field_bytes[3], &remote);
     if (event->field[1] == 1 && l->listener) {
         f->m->wanted[0] = (int)event->field[0];
-        socket_accept(f->m, t, l->listener, &remote, l->accept_flags);
+        socket_accept(f->m, t, l->listener, &remote, greeting_find(&l->greetings, event->sequence, event->field[0]),
+                      l->accept_flags);
         f->m->wanted[0] = -1;
         l->listener = NULL;
         return true;

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 
 #include "simulate/follow.h"
+#include "simulate/follow_greeting.h"
 #include "simulate/machine.h"
 #include "store/store.h"
 #include "util/buffer.h"
@@ -39,6 +40,7 @@ struct lane {
     int64_t connects, connect_result; /* its descriptor */
     struct file *listener;     /* an accept that has returned; which connection it was says the record after it */
     int64_t accept_flags;
+    struct greetings greetings;
     bool maps;                 /* a file, shared and to be written: its content is not known */
     int64_t in_flight;         /* asynchronous operations of a disk that nobody has fetched */
     struct {
@@ -98,6 +100,8 @@ void follow_lane_over(struct follow *f, struct lane *l);
 bool follow_is_glue(struct follow *f, struct lane *l); /* does its next record belong to its last one? */
 
 /* follow_call.c */
+struct trace_bytes call_data_read(const struct trace_event *event);
+bool call_only_looked(const struct trace_event *event); /* MSG_PEEK */
 bool call_ready(struct follow *f, struct task *t, const struct trace_event *event);
 bool call_apply(struct follow *f, struct lane *l, struct task *t, const struct trace_event *event);
 void call_entered(struct task *t, const struct trace_event *event);

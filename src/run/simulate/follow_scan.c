@@ -78,6 +78,7 @@ static bool stream_scan(struct follow *f, struct lane *l, struct drd_error *e)
     for (int32_t previous = TRACE_START; more == 1 && (more = stream_next(s, &event, e)) == 1; previous = event.code) {
         event_scan(f, &event);
         notes_scan(l, previous, &event);
+        greetings_scan(&l->greetings, &event);
     }
     stream_close(s);
     return more >= 0;

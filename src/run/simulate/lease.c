@@ -90,12 +90,14 @@ static void file_lease(struct machine *m, const struct task *t, const struct lea
     l->files += to->use != 0;
 }
 
-/* The number of the first event from here on that the plan wants something of. */
+/* The number of the first event from here on that the plan wants something of. A question that is no call, such as the
+ * first one of a resumed thread, leaves its number to the next call. */
 static uint64_t plan_wants(const struct machine *m, const struct mail *mail)
 {
+    const uint64_t first = mail->event + (mail->nr >= 0);
     const size_t at = COUNT_BEFORE(i, m->steps,
                                    m->step[i]->process < mail->stream ||
-                                       (m->step[i]->process == mail->stream && m->step[i]->event <= mail->event));
+                                       (m->step[i]->process == mail->stream && m->step[i]->event < first));
     if (m->afters) /* any event may be the one that another waits for */
         return 0;
     return at < m->steps && m->step[at]->process == mail->stream ? m->step[at]->event : UINT64_MAX;

@@ -39,10 +39,12 @@ void sockets_end(struct machine *m);                    /* those that no process
 size_t socket_has(const struct file *f); /* bytes, or those of the next datagram; AT_END: none will come */
 #define AT_END SIZE_MAX
 void socket_owe(struct file *f, size_t bytes); /* read before they were sent */
-bool socket_waits(const struct file *f,
-                  const struct sockaddr_storage *from); /* a connection from there, NULL: any, for accept */
+struct greeting;
+void socket_greets(struct file *f, const struct greeting *greeting); /* after its connect */
+/* Whether a connection waits that comes from that address and matches the server's `own` greeting. NULL accepts any. */
+bool socket_waits(const struct file *f, const struct sockaddr_storage *from, const struct greeting *own);
 long socket_accept(struct machine *m, struct task *t, struct file *f, const struct sockaddr_storage *from,
-                   int64_t flags);
+                   const struct greeting *own, int64_t flags);
 bool socket_listens(struct machine *m, const struct sockaddr_storage *a); /* somebody, and takes connections */
 bool socket_would_connect(struct machine *m, struct task *t, const void *address,
                           size_t size);                /* of unix(7); others are not looked at */

@@ -1,4 +1,5 @@
 /* Sockets while a recording is gone through: what has come, and what was done out of turn (simulate/follow.h). */
+#include "simulate/follow_greeting.h"
 #include "simulate/socket_internal.h"
 #include "simulate/tree.h"
 
@@ -20,18 +21,33 @@ void socket_owe(struct file *f, size_t bytes)
     ((struct socket *)f->state)->owed += bytes;
 }
 
-static unsigned waiting_from(const struct socket *s, const struct sockaddr_storage *from)
-{
-    unsigned i = 0;
-    while (i < s->waits && from && from->ss_family != AF_UNIX && !same_address(&s->waiting[i]->remote, from))
-        i++;
-    return i;
-}
-
-bool socket_waits(const struct file *f, const struct sockaddr_storage *from)
+void socket_greets(struct file *f, const struct greeting *greeting)
 {
     const struct socket *s = f->state;
-    return f->kind == &file_socket && waiting_from(s, from) < s->waits;
+    if (s->peer)
+        s->peer->greeting = greeting;
+}
+
+/* The earliest connection that fits best, or `waits`. */
+static unsigned waiting_from(const struct socket *s, const struct sockaddr_storage *from, const struct greeting *own)
+{
+    unsigned best = s->waits;
+    enum greeting_match best_match = GREETINGS_DIFFER;
+    for (unsigned i = 0; i < s->waits; i++) {
+        const bool has_address = from && from->ss_family != AF_UNIX;
+        const enum greeting_match match = greetings_match(s->waiting[i]->greeting, own);
+        if (match > best_match && (!has_address || same_address(&s->waiting[i]->remote, from))) {
+            best = i;
+            best_match = match;
+        }
+    }
+    return best;
+}
+
+bool socket_waits(const struct file *f, const struct sockaddr_storage *from, const struct greeting *own)
+{
+    const struct socket *s = f->state;
+    return f->kind == &file_socket && waiting_from(s, from, own) < s->waits;
 }
 
 bool socket_listens(struct machine *m, const struct sockaddr_storage *a)
@@ -63,10 +79,13 @@ void socket_orphan(struct machine *m, struct file *f)
 }
 
 /* The one from there first; from nobody in the recording if there is none. */
-long socket_accept(struct machine *m, struct task *t, struct file *f, const struct sockaddr_storage *from, int64_t flags)
+long socket_accept(struct machine *m, struct task *t, struct file *f, const struct sockaddr_storage *from,
+                   const struct greeting *own, int64_t flags)
 {
     struct socket *s = f->state, *c;
-    unsigned at = waiting_from(s, from);
+    unsigned at = waiting_from(s, from, own);
+    if (at == s->waits) /* A greeting lacks what went through a copy of the descriptor. */
+        at = waiting_from(s, from, NULL);
     if (at == s->waits) {
         c = socket_create(m, t->process, s->family, SOCK_STREAM);
         c->state = SOCKET_CONNECTED;

@@ -97,6 +97,7 @@ struct socket {
     struct socket **waiting; /* of a listener: connections not accepted yet */
     size_t waiting_capacity;
     struct socket *listener; /* of such a connection */
+    const struct greeting *greeting; /* of its recorded client, while that recording is followed */
     unsigned waits, backlog;
     unsigned peer_connections; /* that nodes have made to a listener */
     uint64_t connected_at;
