@@ -32,6 +32,7 @@ struct file {
     struct inode *inode;
     void *state;
     uint32_t owner;
+    uint64_t number;       /* the inode number of a socket */
     uint64_t failed_syncs; /* of the inode, when this file was opened or last synced */
 };
 

@@ -243,6 +243,7 @@ struct machine {
     uint64_t next_inode;
     uint32_t next_port;
     struct socket *sockets;
+    uint64_t sockets_made;
     struct {
         char name[64];
         bool paused;

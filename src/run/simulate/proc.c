@@ -16,6 +16,7 @@
 
 enum proc_kind {
     PROC_ROOT,
+    PROC_NET,
     PROC_PROCESS,
     PROC_THREADS,
     PROC_THREAD,
@@ -51,10 +52,17 @@ struct proc_place {
 #define LINK_MODE (S_IFLNK | 0777)
 
 static const struct proc_row root_rows[] = {
+    {"net", PROC_NET, DIRECTORY_MODE, NULL, NULL},
     {"self", PROC_SELF, LINK_MODE, NULL, NULL},
     {"thread-self", PROC_THREAD_SELF, LINK_MODE, NULL, NULL},
     {"uptime", PROC_FILE, FILE_MODE, proc_uptime, NULL},
     {0},
+};
+
+static const struct proc_row net_rows[] = {
+    {"tcp", PROC_FILE, FILE_MODE, proc_net_tcp, NULL},   {"tcp6", PROC_FILE, FILE_MODE, proc_net_tcp6, NULL},
+    {"udp", PROC_FILE, FILE_MODE, proc_net_udp, NULL},   {"udp6", PROC_FILE, FILE_MODE, proc_net_udp6, NULL},
+    {"unix", PROC_FILE, FILE_MODE, proc_net_unix, NULL}, {0},
 };
 
 /* No control group is mounted, so runtimes take their limits from the machine. A thread has all rows but the first. */
@@ -124,6 +132,7 @@ static const struct proc_row *rows_in(const struct inode *directory)
 {
     switch (directory->proc->row->kind) {
     case PROC_ROOT: return root_rows;
+    case PROC_NET: return net_rows;
     case PROC_PROCESS: return process_rows;
     case PROC_THREAD: return process_rows + 1;
     default: return NULL;
@@ -278,9 +287,9 @@ static struct proc_subject subject_of(struct machine *m, const struct proc_place
 }
 
 /* The size of the inode stays 0, as in Linux. */
-static void text_renew(struct machine *m, struct inode *i)
+static void text_renew(struct machine *m, struct process *reader, struct inode *i)
 {
-    const struct proc_subject subject = subject_of(m, i->proc);
+    const struct proc_subject subject = i->proc->pid ? subject_of(m, i->proc) : (struct proc_subject){m, reader, 0};
     char *text = NULL;
     FILE *out = xopen_memstream(&text, &i->capacity);
     if (i->proc->row->print)
@@ -297,11 +306,10 @@ static long proc_read(struct machine *m, struct task *t, struct file *f, uint8_t
 {
     struct inode *i = f->inode;
     const uint64_t from = at < 0 ? f->place : (uint64_t)at;
-    (void)t;
     if (!from || !i->data) {
         if (proc_is_gone(m, i))
             return -ESRCH;
-        text_renew(m, i);
+        text_renew(m, t->process, i);
     }
     if (from >= i->capacity)
         return 0;

@@ -11,7 +11,7 @@ struct process;
 /* The process or thread that a file describes. */
 struct proc_subject {
     struct machine *m;
-    struct process *process; /* NULL for a file about the machine */
+    struct process *process; /* For a file about the machine, this is its reader. */
     uint32_t tid;            /* the process id, unless the file is below task/ */
 };
 
@@ -25,6 +25,13 @@ void proc_stat(const struct proc_subject *s, FILE *out);
 void proc_statm(const struct proc_subject *s, FILE *out);
 void proc_status(const struct proc_subject *s, FILE *out);
 void proc_uptime(const struct proc_subject *s, FILE *out);
+
+/* ---- proc_net.c ---- */
+void proc_net_tcp(const struct proc_subject *s, FILE *out);
+void proc_net_tcp6(const struct proc_subject *s, FILE *out);
+void proc_net_udp(const struct proc_subject *s, FILE *out);
+void proc_net_udp6(const struct proc_subject *s, FILE *out);
+void proc_net_unix(const struct proc_subject *s, FILE *out);
 
 /* ---- proc_maps.c ---- */
 /* Bytes. All are 0 for a zombie. */

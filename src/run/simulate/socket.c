@@ -16,6 +16,8 @@
 #include "trace/numbers.h"
 #include "util/alloc.h"
 
+#define FIRST_INODE 1000 /* Pipes have the number 1 on the same device. */
+
 struct socket *socket_create(struct machine *m, const struct process *p, int family, int type)
 {
     struct socket *s = xcalloc(1, sizeof *s);
@@ -181,15 +183,16 @@ size_t socket_readable(const struct machine *m, const struct file *f)
     return socket_waiting(m, f->state);
 }
 
-static struct file *socket_open(struct socket *s, int64_t type)
+static struct file *socket_open(struct machine *m, struct socket *s, int64_t type)
 {
     s->file = file_create(&file_socket, O_RDWR | (type & SOCK_NONBLOCK ? O_NONBLOCK : 0), s);
+    s->file->number = FIRST_INODE + m->sockets_made++;
     return s->file;
 }
 
 long socket_install(struct machine *m, struct task *t, struct socket *s, int64_t type)
 {
-    return file_install(m, t->process, socket_open(s, type), type & SOCK_CLOEXEC, 0);
+    return file_install(m, t->process, socket_open(m, s, type), type & SOCK_CLOEXEC, 0);
 }
 
 static long make_netlink(struct machine *m, struct task *t, int type)
@@ -229,7 +232,7 @@ static long make_pair(struct machine *m, struct task *t)
         s[i]->state = SOCKET_CONNECTED;
         s[i]->local.ss_family = s[i]->remote.ss_family = AF_UNIX;
         s[i]->local_size = s[i]->remote_size = 2;
-        socket_open(s[i], t->arg[1]);
+        socket_open(m, s[i], t->arg[1]);
     }
     s[0]->peer = s[1];
     s[1]->peer = s[0];

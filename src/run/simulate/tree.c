@@ -84,7 +84,7 @@ static long access_of(struct machine *m, struct task *t, int64_t at, int64_t pat
     struct inode *i;
     const char *text = user_text(m, t, path, 0);
     const bool is_of_link = t->nr == SYS_faccessat2 && t->arg[3] & AT_SYMLINK_NOFOLLOW;
-    if (text && own_stream(t->process, text))
+    if (text && stream_named(m, t->process, text))
         return mode & X_OK ? -EACCES : 0;
     long error = text ? tree_find(m, t->process, at, text, !is_of_link, &i) : -EFAULT;
     if (error)

@@ -82,7 +82,7 @@ struct walk {
     int links;
 };
 /* The file without an inode, such as a pipe, that a path like /dev/stdin or /dev/fd/N names. NULL: the path names none. */
-struct file *own_stream(const struct process *p, const char *path);
+struct file *stream_named(struct machine *m, const struct process *p, const char *path);
 /* The path from the directory `at`, as openat(2) takes it. Result 0, also where nothing is found, or -errno. */
 long walk_from(struct machine *m, const struct process *p, int64_t at, const char *path, bool follow, struct walk *w);
 const char *program_path(const struct machine *m, const struct process *p); /* what /proc/PID/exe names */

@@ -63,7 +63,6 @@ struct inode *tree_create(struct machine *m)
     made_file(m, d, "loadavg", "0.00 0.00 0.00 1/1 1\n", 0);
     made_file(m, d, "filesystems", "nodev\tproc\n\text4\n", 0);
     made_file(m, d, "mounts", "/dev/root / ext4 rw 0 0\n", 0);
-    made_file(m, made_directory(m, d, "net"), "tcp", "  sl  local_address rem_address   st\n", 0);
     proc_mount(d);
     d = made_directory(m, d, "sys");
     made_file(m, made_directory(m, d, "kernel"), "cap_last_cap", "40\n", 0);

@@ -80,7 +80,7 @@ static long open_path(struct machine *m, struct task *t, int64_t at, const char 
         i->links = 0;
         return inode_open(m, t, i, flags & ~O_TMPFILE);
     }
-    struct file *stream = own_stream(t->process, path);
+    struct file *stream = stream_named(m, t->process, path);
     if (stream)
         return stream_reopen(m, t, stream, flags);
     struct inode *host_name = host_name_file(m, t->process, path);

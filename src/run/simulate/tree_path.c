@@ -86,8 +86,8 @@ const char *program_path(const struct machine *m, const struct process *p)
     return overlay && p->program && text_is_below(p->program, overlay) ? p->program + strlen(overlay) : p->program;
 }
 
-/* The descriptor that a path such as /proc/self/fd/N names, or -1: proc(5). */
-static int descriptor_named(const struct process *p, const char *path)
+/* The descriptor that a path such as /proc/self/fd/N names, or -1: proc(5). `*p` asks, and becomes its owner. */
+static int descriptor_named(struct machine *m, const struct process **p, const char *path)
 {
     static const char *const standard[] = {"/dev/stdin", "/dev/stdout", "/dev/stderr"};
     for (size_t i = 0; i < sizeof standard / sizeof *standard; i++) {
@@ -96,15 +96,19 @@ static int descriptor_named(const struct process *p, const char *path)
     }
 
     int fd, n = 0;
-    unsigned pid = p->pid;
+    unsigned pid = (*p)->pid;
     bool named = (sscanf(path, "/proc/self/fd/%d%n", &fd, &n) == 1 && n) || (sscanf(path, "/dev/fd/%d%n", &fd, &n) == 1 && n) ||
-                 (sscanf(path, "/proc/%u/fd/%d%n", &pid, &fd, &n) == 2 && n && pid == p->pid);
-    return named && !path[n] && fd >= 0 ? fd : -1;
+                 (sscanf(path, "/proc/%u/fd/%d%n", &pid, &fd, &n) == 2 && n);
+    const struct process *owner = pid == (*p)->pid ? *p : machine_process(m, pid);
+    if (!named || path[n] || fd < 0 || !owner || !owner->descriptors)
+        return -1;
+    *p = owner;
+    return fd;
 }
 
-struct file *own_stream(const struct process *p, const char *path)
+struct file *stream_named(struct machine *m, const struct process *p, const char *path)
 {
-    const int fd = descriptor_named(p, path);
+    const int fd = descriptor_named(m, &p, path);
     struct file *f = fd < 0 ? NULL : descriptor_file(p->descriptors, fd);
     return f && !f->inode ? f : NULL;
 }
@@ -123,8 +127,9 @@ long walk_from(struct machine *m, const struct process *p, int64_t at, const cha
             return -ENOTDIR;
         from = f->inode;
     }
-    const int fd = p->descriptors && follow ? descriptor_named(p, path) : -1;
-    const struct file *opened = fd < 0 ? NULL : descriptor_file(p->descriptors, fd);
+    const struct process *owner = p;
+    const int fd = p->descriptors && follow ? descriptor_named(m, &owner, path) : -1;
+    const struct file *opened = fd < 0 ? NULL : descriptor_file(owner->descriptors, fd);
     if (opened && opened->inode) { /* It may have no name. */
         w->directory = w->found = opened->inode;
         return 0;

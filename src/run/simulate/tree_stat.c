@@ -35,7 +35,7 @@ void stat_file(const struct file *f, struct stat *st)
                    : !strcmp(f->kind->name, "console") ? S_IFIFO : 0) | 0600;
     st->st_blksize = 4096;
     st->st_dev = 12;
-    st->st_ino = 1;
+    st->st_ino = f->number ? f->number : 1;
 }
 
 long stat_of(struct machine *m, struct task *t, int64_t at, int64_t path, int64_t flags, struct stat *st)
@@ -50,7 +50,7 @@ long stat_of(struct machine *m, struct task *t, int64_t at, int64_t path, int64_
             return stat_fill(t->process->directory, st), 0;
         return f ? (stat_file(f, st), 0) : -EBADF;
     }
-    struct file *stream = flags & AT_SYMLINK_NOFOLLOW ? NULL : own_stream(t->process, text);
+    struct file *stream = flags & AT_SYMLINK_NOFOLLOW ? NULL : stream_named(m, t->process, text);
     if (stream) {
         stat_file(stream, st);
         return 0;
