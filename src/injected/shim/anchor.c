@@ -4,6 +4,7 @@
 #include "shim/door.h"
 
 #define RED_ZONE 128
+#define PAIR_BYTES 16ul
 #define STACK_COMPARED 8192
 #define STACK_COMPARED_BLINDLY 1024 /* of a stack whose end is unknown */
 #define STACK_LARGEST (8ul << 20)
@@ -26,6 +27,12 @@ uint64_t visit_digest(const struct visit *v)
     return general_digest(v, vectors_digest());
 }
 
+/* A number may have two words, of which one rarely changes. The fraction of a long double recurs with each doubling. */
+static const volatile uint64_t *pair_at(uint64_t word)
+{
+    return (const volatile uint64_t *)(word & ~(PAIR_BYTES - 1));
+}
+
 /* Vector registers and the stack may keep parts of a masked secret for long. A wait needs neither. */
 uint64_t anchor_digest(const struct anchor *a, const struct visit *v)
 {
@@ -34,7 +41,7 @@ uint64_t anchor_digest(const struct anchor *a, const struct visit *v)
 
     uint64_t digest = 0;
     for (int i = 0; i < a->words; i++)
-        digest = digest_add(digest, *(const volatile uint64_t *)a->address[i]);
+        digest = digest_add(digest_add(digest, pair_at(a->address[i])[0]), pair_at(a->address[i])[1]);
     return digest_add(digest, visit_digest(v));
 }
 
@@ -208,7 +215,7 @@ bool anchor_drop_unsure_words(struct anchor *a)
 {
     const uint8_t before = a->words;
     for (int i = a->words; i-- > 0;)
-        if (memory_may_differ(a->address[i], sizeof(uint64_t)))
+        if (memory_may_differ((uintptr_t)pair_at(a->address[i]), PAIR_BYTES))
             a->address[i] = a->address[--a->words];
     return a->words != before;
 }
