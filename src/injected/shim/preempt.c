@@ -7,7 +7,7 @@
  * A preempted thread will probably compute on. So it keeps its site for a while, and gets the detour back after each
  * record. The visits are then counted from that record, and need no anchor.
  *
- * The simulator preempts only a thread that spin.c has chosen, and no site outlasts the stop. */
+ * The simulator preempts only a thread that spin.c has chosen, and spin_probe.c chooses its sites. */
 #include "shim/preempt.h"
 
 #include "shim/holds.h"
@@ -435,13 +435,20 @@ bool preempt_ask(uintptr_t site, const struct detour_code *code)
         self.preemption.site_gap = 0;
         anchor_search_begin(now - self.preemption.quiet_since, true);
         anchor_search_try_touched();
-        watch_update(now);
     } else if (site) {
         preempt_cancel();
         return false;
     }
+    if (has_detour())
+        watch_update(now);
     interrupt_after(LOOK_EVERY);
     return true;
+}
+
+void preempt_count(uintptr_t site, const struct detour_code *code, uint64_t visits)
+{
+    if (can_write_points() && watch_begin(site, code, false))
+        detour->left = -visits;
 }
 
 static void simulated_stop(ucontext_t *frame)

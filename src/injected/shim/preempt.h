@@ -208,9 +208,12 @@ void preempt_drop_site(void); /* from a fault: it is too slow */
 /* preempt.c: in the simulator */
 void preempt_observe(void); /* at each probe */
 /* The thread will stop at `site`, unless it leaves that code or makes a record. touched.c has seen one round of its
- * loop. With `site` 0 it stops anywhere. The stop calls spin_preempted. False: it cannot be stopped exactly. */
+ * loop. With `site` 0 it stops at the site of preempt_count, or else anywhere. The stop calls spin_preempted. False: it
+ * cannot be stopped exactly. */
 bool preempt_ask(uintptr_t site, const struct detour_code *code);
 bool preempt_is_asked(void);
+/* The thread is at `site`, after so many earlier visits since its last record. A later preempt_ask needs no anchor. */
+void preempt_count(uintptr_t site, const struct detour_code *code, uint64_t visits);
 
 /* preempt_replay.c */
 bool preempt_replay_expect(uint8_t *fields); /* false: interrupt_timed.c has to find the place */

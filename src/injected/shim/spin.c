@@ -253,6 +253,13 @@ void spin_suspected(ucontext_t *frame)
         return;
     }
 
+    const bool has_worked = simulated && simulated->spin_computes >= wait_length(false);
+    if (simulated && self.preemption.has_detour) { /* It counts the rounds of a loop that works. */
+        if (has_worked && !self.depth)
+            preempt_ask(0, NULL);
+        return;
+    }
+
     const bool is_busy = self.depth || self.passes || probe_is_under_way() || process_vfork_child;
     if (!simulated || shim_world != WORLD_LIVE || is_busy || loader_has(frame_pc(frame)))
         return;
@@ -268,7 +275,7 @@ void spin_suspected(ucontext_t *frame)
     /* Go's runtime has many short loops that wait, and the program's own loops get a sleep in a search. */
     const enum spin_rule rule = loader_has_go ? SPIN_SHORT : simulated->spin_rule;
     if (!simulated->spin_is_overdue)
-        probe_begin(frame, rule, simulated->spin_steps, simulated->spin_computes >= wait_length(false));
+        probe_begin(frame, rule, simulated->spin_steps, has_worked);
     else if (makes_calls)
         calls.are_overdue = true;
     else

@@ -129,6 +129,11 @@ uint32_t path_period(void)
     return path.loop->period;
 }
 
+bool path_may_end(void)
+{
+    return path.loop->may_end;
+}
+
 uint32_t path_place(uint32_t step)
 {
     return simulated->spin_path.place[step % path.loop->period];

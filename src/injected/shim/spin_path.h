@@ -17,8 +17,10 @@ bool path_begin(enum spin_rule rule, bool has_worked, uint64_t luck);
 /* For each step from 0 on, until the result is not PATH_GOES_ON. `traps` of the steps could not be emulated. `tested`
  * is a hash of the value that a conditional branch at `pc` tests, or 0. */
 enum path_state path_step(uint32_t step, uint32_t traps, uintptr_t pc, uint64_t tested);
-/* After PATH_STOPS: the steps of a round, and the lower half of the address at a step. */
+/* After PATH_STOPS: the steps of a round, whether a count may end the loop, and the lower half of the address at a
+ * step. */
 uint32_t path_period(void);
+bool path_may_end(void);
 uint32_t path_place(uint32_t step);
 
 #pragma GCC visibility pop

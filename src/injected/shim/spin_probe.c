@@ -36,6 +36,7 @@ static struct {
 /* The round after the step at which the thread should have stopped. */
 static struct {
     uint32_t steps_left; /* 0: there is no survey */
+    bool counts;         /* The thread only gets a detour, and does not stop yet. */
     uintptr_t first;
     uintptr_t site; /* the first instruction that has room for a detour */
     struct detour_code code;
@@ -200,7 +201,7 @@ static void thread_stop(struct hold h)
     const enum spin_rule next = probe.rule == SPIN_SHORT ? SPIN_SHORT : SPIN_KNOWN;
     if (!spin_wait(h, next) || probe.is_forced)
         return;
-    probe_begin(h.frame, next, probe.stop_at, false);
+    probe_begin(h.frame, next, probe.stop_at, true);
     probe.follows_wait = true;
 }
 
@@ -222,20 +223,6 @@ void probe_force(ucontext_t *frame, enum spin_rule rule)
         spin_preempted(frame, false);
 }
 
-static void survey_step(ucontext_t *frame)
-{
-    if (!survey.site && detour_is_possible_at(frame_pc(frame), &survey.code))
-        survey.site = frame_pc(frame);
-    touched_note(frame);
-    if (--survey.steps_left)
-        return;
-
-    probe_end(frame);
-    const bool has_left_loop = frame_pc(frame) != survey.first;
-    if (!has_left_loop && !(survey.site && preempt_ask(survey.site, &survey.code)))
-        spin_preempted(frame, false);
-}
-
 static uint32_t place_at(uint32_t step)
 {
     return probe.stop_at ? (uint32_t)place[step % probe.period] : path_place(step);
@@ -253,17 +240,53 @@ static uint32_t arrivals_count(uintptr_t pc)
     return arrivals;
 }
 
+/* A loop that may end must compute for as long as it waits. A detour goes on counting meanwhile. */
+static void count_step(ucontext_t *frame)
+{
+    const uintptr_t pc = frame_pc(frame);
+    if ((uint32_t)pc != place_at(probe.steps) || !--survey.steps_left) {
+        probe_end(frame);
+    } else if (detour_is_possible_at(pc, &survey.code)) {
+        probe_end(frame);
+        preempt_count(pc, &survey.code, arrivals_count(pc) - 1);
+    }
+}
+
+static void survey_step(ucontext_t *frame)
+{
+    if (survey.counts) {
+        count_step(frame);
+        return;
+    }
+    if (!survey.site && detour_is_possible_at(frame_pc(frame), &survey.code))
+        survey.site = frame_pc(frame);
+    touched_note(frame);
+    if (--survey.steps_left)
+        return;
+
+    probe_end(frame);
+    if (frame_pc(frame) != survey.first) /* It has left the loop. */
+        return;
+
+    /* Without a site, a loop that changes its registers may still come to other code, as a string instruction does. */
+    const bool may_find_site = survey.site || !probe.is_exact;
+    if (!may_find_site || !preempt_ask(survey.site, &survey.code))
+        spin_preempted(frame, false);
+}
+
 static void probe_stop(ucontext_t *frame)
 {
-    const uint32_t arrivals = probe.follows_wait ? arrivals_count(frame_pc(frame)) : 0;
+    const bool must_work = probe.follows_wait && !probe.stop_at && path_may_end();
+    const uint32_t arrivals = probe.follows_wait && !must_work ? arrivals_count(frame_pc(frame)) : 0;
     if (arrivals) {
         probe_end(frame);
         thread_stop((struct hold){.frame = frame, .arrivals = arrivals});
         return;
     }
 
-    survey =
-        (typeof(survey)){.steps_left = 1 + (probe.stop_at ? probe.period : path_period()), .first = frame_pc(frame)};
+    survey = (typeof(survey)){.steps_left = 1 + (probe.stop_at ? probe.period : path_period()),
+                              .counts = must_work,
+                              .first = frame_pc(frame)};
     touched_begin();
     survey_step(frame);
 }
