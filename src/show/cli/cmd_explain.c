@@ -9,10 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <unistd.h>
 
 #include "answer/run_end.h"
-#include "cli/explain_answer.h"
+#include "cli/cached_answer.h"
 #include "cli/proof_progress.h"
 #include "conclude/conclude.h"
 #include "conclude/reproduce.h"
@@ -351,7 +350,7 @@ static char *question_make(const struct cmd_context *c, const struct run_view *v
              any_failure, ascii, c->json, c->color, lanes, own_probes_is_chosen(), term_screen(), term_utf8(),
              term_width(), verdict_width(), has_directory(v->store), has_command(v->store),
              names_passing_run(c) ? c->argv[0] : "");
-    return prove_it || known ? NULL : explain_question(v, options);
+    return prove_it || known ? NULL : cached_answer_question(v, options);
 }
 
 /* The text of the answer. All of it is kept for the cache, and its parts go to stdout when they are ready. */
@@ -467,7 +466,7 @@ static int answer_find(struct cmd_context *c, struct judged *j, bool is_cacheabl
 
     struct answer_text answer = {0};
     answer_print(c, j, wanted, &answer);
-    const bool is_final = is_cacheable && explain_answer_is_final(&j->conclusion.verdict, answer.has_obstacle);
+    const bool is_final = is_cacheable && cached_answer_is_final(&j->conclusion.verdict, answer.has_obstacle);
 
     const int code = explain_exit(&j->conclusion);
     char *question = is_final ? question_make(c, &j->v) : NULL; /* The passing run may have been probed meanwhile. */
@@ -478,7 +477,7 @@ static int answer_find(struct cmd_context *c, struct judged *j, bool is_cacheabl
     verdict_keep(j, result, triage_judge_others(&run, &j->conclusion, result));
     if (question) {
         char *files = consulted_text();
-        explain_answer_store(path, question, files, answer.text, code);
+        cached_answer_store(path, question, files, answer.text, code);
         free(files);
     }
     free(result);
@@ -508,13 +507,16 @@ static int run_explain(struct cmd_context *c)
 
     int code;
     char *question = question_make(c, &j.v);
-    if (question && explain_answer_print(&j.v, question, &code)) {
+    char *cached = question ? cached_answer_find(&j.v, question, &code) : NULL;
+    if (cached) {
+        fputs(cached, stdout);
         run_view_close(&j.v);
     } else {
         consulted_begin();
         code = answer_find(c, &j, question != NULL);
         consulted_end();
     }
+    free(cached);
     free(question);
     return code;
 }

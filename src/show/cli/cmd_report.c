@@ -3,22 +3,26 @@
 #include "answer/answer.h"
 #include "cli/cmd.h"
 
-#include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/cached_answer.h"
 #include "cli/output.h"
 #include "conclude/conclude.h"
 #include "promise/promise.h"
 #include "promise/requests.h"
 #include "question/first_question.h"
 #include "page/html.h"
+#include "store/own_probes.h"
 #include "store/passed.h"
 #include "store/redact.h"
 #include "util/alloc.h"
+#include "util/consulted.h"
+#include "util/io_error.h"
+#include "util/term.h"
 #include "util/text.h"
 #include "views/run_view.h"
 
@@ -116,9 +120,9 @@ static void side_ask(struct side *s, struct report_run *run)
     why_fini(&w);
 }
 
-static bool side_open(struct side *s, struct report_run *run, const char *word, struct drd_error *e)
+static bool side_read(struct side *s, struct report_run *run, struct drd_error *e)
 {
-    if (!run_view_open(&s->view, word, e) || !side_judge(s, e))
+    if (!side_judge(s, e))
         return false;
     *run = (struct report_run){.verdict = &s->conclusion.verdict,
                                .name = side_name(s),
@@ -145,7 +149,7 @@ static bool side_draw(struct side *s, struct report_run *run, size_t limit, stru
     return true;
 }
 
-static void side_close(struct side *s, struct report_run *run)
+static void side_fini(struct side *s, struct report_run *run)
 {
     why_answer_fini(&s->why);
     scene_fini(&run->scene);
@@ -154,55 +158,57 @@ static void side_close(struct side *s, struct report_run *run)
     doc_fini(&run->sections);
     explanation_fini(&s->explanation);
     conclusion_fini(&s->conclusion);
-    run_view_close(&s->view);
 }
 
 /* --- the file --- */
 
 /* "T07.html", "7f3a9c1.html", "T07-T08.html": in the current directory. */
-static void name_output(const struct report *r, char out[PATH_MAX])
+static void name_output(struct side *side, size_t sides, char out[PATH_MAX])
 {
     *out = '\0';
-    for (size_t i = 0; i < r->runs; i++) {
-        const char *base = text_base_name(r->run[i].name), *dot = strrchr(base, '.');
+    for (size_t i = 0; i < sides; i++) {
+        const char *base = text_base_name(side_name(&side[i])), *dot = strrchr(base, '.');
         int length = dot && dot > base && !strcmp(dot, ".drd") ? (int)(dot - base) : (int)strlen(base);
         text_appendf(out, PATH_MAX, "%s%.*s", i ? "-" : "", length, base);
     }
     text_appendf(out, PATH_MAX, ".html");
 }
 
-static void say_written(const struct report *r, const char *path)
+/* An answer is a line that ends the message about the file, and then the page. */
+static char *answer_make(struct report *r, struct drd_error *e)
 {
-    char size[TEXT_MAX], drawn[TEXT_MAX], seen[TEXT_MAX];
-    struct stat st;
+    char drawn[TEXT_MAX], seen[TEXT_MAX];
+    char *page = report_html(r, e);
+    if (!page)
+        return NULL;
+
     uint64_t shown = 0, all = 0;
     for (size_t i = 0; i < r->runs; i++) {
         shown += r->run[i].scene.rows;
         all += r->run[i].scene.seen;
     }
-    printf("%s (%s)", path, text_size(stat(path, &st) == 0 ? (uint64_t)st.st_size : 0, size, sizeof size));
-    if (all)
-        printf(": showing %s of %s events", text_count(shown, drawn, sizeof drawn), text_count(all, seen, sizeof seen));
-    putchar('\n');
+    char *answer = all ? xasprintf(": showing %s of %s events\n%s", text_count(shown, drawn, sizeof drawn),
+                                   text_count(all, seen, sizeof seen), page)
+                       : xasprintf("\n%s", page);
+    free(page);
+    return answer;
 }
 
-static bool write_report(struct report *r, struct drd_error *e)
+static bool answer_write(const char *answer, const char *path, struct drd_error *e)
 {
-    char path[PATH_MAX];
-    bool is_stdout = options.output && !strcmp(options.output, "-");
+    const bool is_stdout = text_is(path, "-");
+    const char *page = strchrnul(answer, '\n');
+    page += *page != '\0';
+
     struct output o;
-    if (options.output)
-        snprintf(path, sizeof path, "%s", options.output);
-    else
-        name_output(r, path);
-    bool good = output_open(&o, is_stdout ? NULL : path, 0666, e) && report_html(r, o.out, e);
-    if (good && r->write_errno) {
-        errno = r->write_errno;
+    bool good = output_open(&o, is_stdout ? NULL : path, 0666, e);
+    if (good && (fputs(page, o.out) < 0 || fflush(o.out)))
         good = error_set_errno(e, DRD_EXIT_FATAL, "cannot write %s", is_stdout ? "to stdout" : path);
-    }
     good = output_close(&o, good, e);
+
+    char size[TEXT_MAX];
     if (good && !is_stdout)
-        say_written(r, path);
+        printf("%s (%s)%.*s", path, text_size(strlen(page), size, sizeof size), (int)(page - answer), answer);
     return good;
 }
 
@@ -238,26 +244,87 @@ static bool sides_compare(struct side side[2], struct report *r, struct comparis
     return true;
 }
 
+/* --- the command --- */
+
+/* The caller frees the answer. `is_final`: another attempt would give the same. */
+static char *sides_read(struct side *side, size_t sides, bool *is_final, struct drd_error *e)
+{
+    struct comparison both = {0};
+    struct report *r = xcalloc(1, sizeof *r);
+    r->runs = sides;
+    r->max_size = options.max_size;
+
+    bool good = true;
+    for (size_t i = 0; good && i < sides; i++)
+        good = side_read(&side[i], &r->run[i], e);
+    if (good && sides == 2)
+        good = sides_compare(side, r, &both, e);
+    for (size_t i = 0; good && i < sides; i++)
+        good = side_draw(&side[i], &r->run[i], SCENE_DRAWN / sides, e);
+    char *answer = good ? answer_make(r, e) : NULL;
+
+    conclusion_cuts_note(&side->conclusion.verdict); /* The page has asked questions of its own. */
+    *is_final = answer && cached_answer_is_final(&side->conclusion.verdict, false) && !io_error_is_pending();
+    comparison_fini(&both);
+    for (size_t i = 0; i < sides; i++)
+        side_fini(&side[i], &r->run[i]);
+    free(r);
+    return answer;
+}
+
+/* NULL: the page is not cached. Such an answer would depend on the file of a second run. */
+static char *question_make(struct side *side, size_t sides)
+{
+    char *text = xasprintf("report %" PRIu64 " %d%d%d %s", options.max_size, options.no_source, own_probes_is_chosen(),
+                           term_utf8(), side_name(side));
+    char *question = sides == 1 ? cached_answer_question(&side->view, text) : NULL;
+    free(text);
+    return question;
+}
+
+/* Closes the first run, if it stores the answer. */
+static char *answer_get(struct side *side, size_t sides, struct drd_error *e)
+{
+    char *question = question_make(side, sides);
+    char *answer = question ? cached_answer_find(&side->view, question, &(int){0}) : NULL;
+    free(question);
+    if (answer)
+        return answer;
+
+    bool is_final;
+    consulted_begin();
+    answer = sides_read(side, sides, &is_final, e);
+    question = is_final ? question_make(side, sides) : NULL; /* The passing run may have been probed meanwhile. */
+    if (question) {
+        char *path = xstrdup(side->view.path);
+        char *files = consulted_text();
+        run_view_close(&side->view);
+        cached_answer_store(path, question, files, answer, DRD_EXIT_OK);
+        free(files);
+        free(path);
+    }
+    consulted_end();
+    free(question);
+    return answer;
+}
+
 static int run_report(struct cmd_context *c)
 {
     struct side side[2] = {0};
-    struct comparison both = {0};
-    struct report *r = xcalloc(1, sizeof *r);
+    const size_t sides = c->argc > 1 ? 2 : 1;
     bool good = (options.max_size && options.max_size <= REPORT_SIZE_MOST) ||
                 error_set(&c->error, DRD_EXIT_USAGE, "--max-size expects at most 16M");
-    r->runs = c->argc > 1 ? 2 : 1;
-    r->max_size = options.max_size;
-    for (size_t i = 0; good && i < r->runs; i++)
-        good = side_open(&side[i], &r->run[i], c->argc ? c->argv[i] : NULL, &c->error);
-    if (good && r->runs == 2)
-        good = sides_compare(side, r, &both, &c->error);
-    for (size_t i = 0; good && i < r->runs; i++)
-        good = side_draw(&side[i], &r->run[i], SCENE_DRAWN / r->runs, &c->error);
-    good = good && write_report(r, &c->error);
-    comparison_fini(&both);
-    for (size_t i = 0; i < 2; i++)
-        side_close(&side[i], &r->run[i]);
-    free(r);
+    for (size_t i = 0; good && i < sides; i++)
+        good = run_view_open(&side[i].view, c->argc ? c->argv[i] : NULL, &c->error);
+
+    char path[PATH_MAX];
+    if (good && !options.output)
+        name_output(side, sides, path);
+    char *answer = good ? answer_get(side, sides, &c->error) : NULL;
+    good = answer && answer_write(answer, options.output ?: path, &c->error);
+    free(answer);
+    for (size_t i = 0; i < sides; i++)
+        run_view_close(&side[i].view);
     return good ? DRD_EXIT_OK : cmd_failed(c);
 }
 

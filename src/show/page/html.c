@@ -1,6 +1,6 @@
 #include "page/html.h"
 
-#include <errno.h>
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -220,23 +220,22 @@ static void page_make(struct report *r, char **text, size_t *size)
         out_of_memory(*size);
 }
 
-bool report_html(struct report *r, FILE *out, struct drd_error *e)
+char *report_html(struct report *r, struct drd_error *e)
 {
     size_t limit = MAX(r->run[0].scene.rows, r->run[r->runs - 1].scene.rows);
     for (;;) {
         char *text = NULL;
         size_t size = 0;
         page_make(r, &text, &size);
-        if (size <= r->max_size) {
-            if (fwrite(text, 1, size, out) != size || fflush(out) != 0)
-                r->write_errno = errno;
-            free(text);
-            return true;
-        }
+        assert(strlen(text) == size); /* All text from a run is escaped. */
+        if (size <= r->max_size)
+            return text;
         free(text);
-        if (limit <= DRAWN_LEAST)
-            return error_set(e, DRD_EXIT_USAGE,
-                             "the page needs %zu bytes even without most of its events; raise --max-size", size);
+        if (limit <= DRAWN_LEAST) {
+            error_set(e, DRD_EXIT_USAGE, "the page needs %zu bytes even without most of its events; raise --max-size",
+                      size);
+            return NULL;
+        }
         limit /= 2;
         for (size_t i = 0; i < r->runs; i++)
             scene_select(&r->run[i].scene, limit);

@@ -43,15 +43,14 @@ struct report {
     const struct comparison *comparison; /* of two runs */
     const struct diff *diff;             /* its lanes; NULL: Raft could not be compared */
     uint64_t max_size;
-    int write_errno; /* out: why the page could not be written; 0: it could */
 };
 
 /* Fills in the first screen and the sections. The run must have its name; its scene may be all zeros. */
 void report_run_describe(struct report_run *run, const struct explanation *x);
 
-/* Write the page, with fewer events drawn if it would be larger than max_size. False: it cannot be made that
- * small. What `out` does not take is left to the caller: write_errno. */
-bool report_html(struct report *r, FILE *out, struct drd_error *e);
+/* The page, with fewer events drawn if it would be larger than max_size. The caller frees it. NULL: it cannot be made
+ * that small. */
+char *report_html(struct report *r, struct drd_error *e);
 
 /* --- between the files of the report --- */
 

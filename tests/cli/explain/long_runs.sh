@@ -49,6 +49,27 @@ sed -i s/T04/T99/ "$answer"
 expect 1 "$drd" explain a.drd
 cmp -s out whole || wrong "a damaged answer was used"
 
+# A page is cached in the same way. It is the same as a fresh one, and has no source line that has changed since.
+pages() { grep -rl '<html' "$XDG_CACHE_HOME/drd/triage" || true; }
+expect 0 env DRD_SLOW=answer "$drd" report -o fresh.html a.drd
+[ -z "$(pages)" ] || wrong "DRD_SLOW=answer caches a page"
+expect 0 "$drd" report a.drd
+mv out message
+ln "$(pages)" cached.page
+rm a.html
+expect 0 "$drd" report a.drd
+cmp -s a.html fresh.html && cmp -s out message || wrong "the cached page differs from a fresh one"
+[ "$(pages)" -ef cached.page ] || wrong "the cached page was not used"
+expect 0 "$drd" report --no-source -o short.html a.drd
+! cmp -s a.html short.html || wrong "--no-source gets the cached page"
+cp -p raft.go raft.kept
+echo '// edited' >>raft.go
+expect 0 "$drd" report -o edited.html a.drd
+expect 0 env DRD_SLOW=answer "$drd" report -o fresh.html a.drd
+cmp -s edited.html fresh.html || wrong "the cached page ignores an edit of the source"
+cp -p raft.kept raft.go
+pages | xargs rm
+
 expect 1 "$drd" explain --json a.drd
 says '^{'
 expect 2 "$drd" explain --no-probes a.drd

@@ -1,4 +1,4 @@
-#include "cli/explain_answer.h"
+#include "cli/cached_answer.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -44,7 +44,7 @@ static bool is_worth_caching(const struct run_view *v)
     return events >= EVENTS_LEAST && !slow_is_chosen(getenv(SLOW_VARIABLE), "answer");
 }
 
-char *explain_question(const struct run_view *v, const char *options)
+char *cached_answer_question(const struct run_view *v, const char *options)
 {
     if (!is_worth_caching(v))
         return NULL;
@@ -78,7 +78,7 @@ static bool lacks_replay(const struct verdict *v)
     return verdict_has_error(v) || (*v->frames_note && !v->frames) || tracer_any_failed();
 }
 
-bool explain_answer_is_final(const struct verdict *v, bool has_obstacle)
+bool cached_answer_is_final(const struct verdict *v, bool has_obstacle)
 {
     const bool may_get_symbols = *v->frames_note && getenv(SYMBOL_SERVERS); /* No file shows what a server has. */
     if (verdict_gap(v, GAP_ANSWER_CUT_SHORT) || tracer_interruption() || may_get_symbols)
@@ -93,24 +93,23 @@ static bool is_still_refused(const struct run_view *v, uint32_t process)
 }
 
 /* An entry has the list of consulted files, a line with the exit code and the refused process or 0, and the text. */
-bool explain_answer_print(const struct run_view *v, const char *question, int *exit_code)
+char *cached_answer_find(const struct run_view *v, const char *question, int *exit_code)
 {
     char *entry = triage_cache_get_text(v->path, question);
     const char *head = entry ? consulted_check(entry) : NULL;
-    bool is_valid = head != NULL;
+    char *text = NULL;
     if (head) {
         char *rest;
         *exit_code = (int)strtol(head, &rest, 10);
         const uint32_t refused = (uint32_t)strtoul(rest, &rest, 10);
-        is_valid = *rest == '\n' && (!refused || is_still_refused(v, refused));
-        if (is_valid)
-            fputs(rest + 1, stdout);
+        if (*rest == '\n' && (!refused || is_still_refused(v, refused)))
+            text = xstrdup(rest + 1);
     }
     free(entry);
-    return is_valid;
+    return text;
 }
 
-void explain_answer_store(const char *path, const char *question, const char *files, const char *text, int exit_code)
+void cached_answer_store(const char *path, const char *question, const char *files, const char *text, int exit_code)
 {
     char *entry = xasprintf("%s%d %" PRIu32 "\n%s", files, exit_code, attempts_only_refused(), text);
     secret_hide(entry, strlen(entry));
