@@ -179,10 +179,14 @@ static bool assigns_secret(const char *text, size_t length, size_t at)
 /* Returns `length` if the text assigns no secret. */
 static size_t first_assignment(const char *text, size_t length)
 {
-    size_t at = 0;
-    while (at < length && !assigns_secret(text, length, at))
-        at++;
-    return at;
+    size_t first = length;
+    for (const char *sign = "=:"; length && *sign; sign++) {
+        const char *p = text;
+        while ((p = memchr(p, *sign, (size_t)(text + first - p))) && !assigns_secret(text, length, (size_t)(p - text)))
+            p++;
+        first = p ? (size_t)(p - text) : first;
+    }
+    return first;
 }
 
 /* Probes ask this about each entry at each sample, and an entry may have megabytes. */

@@ -7,7 +7,8 @@
 #include "probe/released.h"
 #include "probe/statements.h"
 
-#define TAIL_MOST 16 /* uncommitted entries that each sample of a longer log reads again */
+#define LEAD_EVENTS 4000 /* within which even an idle node has a sample */
+#define TAIL_MOST 16     /* uncommitted entries that each sample of a longer log reads again */
 
 static bool element_find(struct action *a, const struct indexed_log *log, uint64_t index, struct value *element)
 {
@@ -84,13 +85,11 @@ static bool may_have_placeholder(const struct action *a, const struct indexed_lo
     return lacks_snapshot && log->first > 1 && log->commit + 1 != log->first;
 }
 
-bool log_by_index_report(struct action *a, const struct indexed_log *log)
+static bool changes_report(struct action *a, const struct indexed_log *log)
 {
     struct life *l = a->life;
     const uint64_t end = log->first + log->count;
     struct raft_entry e;
-    if (!a->hit->reader->read)
-        return entry_read(a, log, log->first, &e);
     if (log->count > l->raw_count + LIST_MOST)
         return reader_fails(a->hit->reader, PROBLEM_UNREADABLE, NULL);
 
@@ -110,6 +109,27 @@ bool log_by_index_report(struct action *a, const struct indexed_log *log)
     l->raw_first = log->first;
     l->raw_count = log->count;
     return true;
+}
+
+/* A replay that is made only for origins discards the facts before its window. So it reads the log first shortly before
+ * that, and those entries get no origins. */
+bool log_by_index_report(struct action *a, const struct indexed_log *log)
+{
+    struct life *l = a->life;
+    struct origins *origins = a->nodes->origins;
+    if (!a->hit->reader->read)
+        return entry_read(a, log, log->first, &(struct raft_entry){0});
+
+    const bool had_skipped = l->has_skipped_log;
+    const bool is_early = origins && !origins->wanted.last_events && a->hit->event + LEAD_EVENTS < origins->wanted.from;
+    l->has_skipped_log = is_early && log->count < l->raw_count + LIST_MOST / 2;
+    if (l->has_skipped_log)
+        return true;
+
+    a->nodes->origins = had_skipped ? NULL : origins;
+    const bool is_read = changes_report(a, log);
+    a->nodes->origins = origins;
+    return is_read;
 }
 
 bool log_by_index_is_shifted(struct action *a, const struct indexed_log *log)

@@ -55,6 +55,7 @@ struct life {
     uint64_t end_term;        /* the latest term for which it has a RAFT_FACT_LOG_END */
     uint64_t raw_led;         /* the term that it led then; else 0 */
     size_t partial_samples;   /* since all of a long log was read */
+    bool has_skipped_log;     /* at its latest sample: see log_by_index_report */
     uint64_t lowest_received; /* the lowest index that a recent AppendEntries could write; 0: none */
     uint64_t expected;        /* the commit index in its latest message, if that is a heartbeat; else 0 */
     bool has_log_sample;

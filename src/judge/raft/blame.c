@@ -349,6 +349,8 @@ void blame_see(void *context, const struct raft_observation *seen)
 {
     struct blame *b = context;
     const struct raft_fact *fact = seen->fact;
+    const enum raft_type type = fact->message ? fact->message->type : RAFT_NONE;
+    b->has_clients |= type == RAFT_CLIENT_REQUEST || type == RAFT_CLIENT_RESULT;
     b->order++;
     seats_make(b);
     if (seen->node < 0)
@@ -511,7 +513,7 @@ bool blame_run(struct blame *b, struct store *s, const struct store_process *pro
         majorities_forget(b);
     if (b->model)
         majorities_doubt(b);
-    bool good = b->model && (!b->events || protocol_walk(s, feed_client, b, e));
+    bool good = b->model && (!b->events || !b->has_clients || protocol_walk(s, feed_client, b, e));
     if (!good)
         blame_fini(b);
     return good;

@@ -65,6 +65,7 @@ struct blame {
     struct blame_seat *seat; /* by node; while walking */
     size_t seats;
     uint64_t order;
+    bool has_clients; /* Some fact is a client's request, or the answer to one. */
 };
 
 /* False: damaged run. Where the index was never reached, there are no events. */

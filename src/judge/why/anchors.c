@@ -70,7 +70,7 @@ static void incarnations_want(struct why *w, struct reading *r, uint32_t process
     }
 }
 
-static void facts_read(struct why *w, uint32_t process)
+void anchors_facts_prepare(struct why *w, const uint32_t *process, size_t processes)
 {
     struct drd_error ignored = {0};
     struct reading r = {w, .steps = steps_create(NULL, NULL)};
@@ -78,9 +78,11 @@ static void facts_read(struct why *w, uint32_t process)
     const struct step_names *n = &w->names;
     const struct raft_reading all = {w->store, n->process,         n->processes,    observer,
                                      2,        .skip_rules = true, .like = n->model};
-    process_want(w, &r, process);
-    incarnations_want(w, &r, process);
-    if (n->model->nodes)
+    for (size_t i = 0; i < processes; i++) {
+        process_want(w, &r, process[i]);
+        incarnations_want(w, &r, process[i]);
+    }
+    if (n->model->nodes && r.facts.count)
         raft_model_destroy(raft_read(&all, &ignored));
     steps_destroy(r.steps);
     map_fini(&r.facts);
@@ -89,7 +91,7 @@ static void facts_read(struct why *w, uint32_t process)
 size_t anchors_facts(struct why *w, uint32_t process, const struct fact_anchor **out)
 {
     if (!map_get(&w->facts, process))
-        facts_read(w, process);
+        anchors_facts_prepare(w, &process, 1);
     const struct why_facts *f = map_get(&w->facts, process);
     *out = f->item;
     return f->count;

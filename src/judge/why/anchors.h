@@ -25,6 +25,9 @@ struct fact_anchor {
 /* All facts of a process, without moments and labels. This needs no graph. */
 size_t anchors_facts(struct why *w, uint32_t process, const struct fact_anchor **out);
 
+/* Reads the facts of these processes in one pass, for later calls of anchors_facts. */
+void anchors_facts_prepare(struct why *w, const uint32_t *process, size_t processes);
+
 /* Finds the facts between the request's events, and sets its taps. */
 struct anchors *anchors_prepare(struct why *w, struct graph_request *r);
 void anchors_bind(struct anchors *a, struct why_graph *g, const struct graph_request *r);

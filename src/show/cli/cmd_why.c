@@ -252,7 +252,8 @@ static bool first_answer(struct job *job, struct drd_error *e)
     const struct conclusion_run run = {job->run.store, job->run.process, job->run.count, NULL};
     struct conclusion *c = xmalloc(sizeof *c);
     struct explanation x;
-    if (!explanation_read(&x, c, &run, CONCLUSION_ACCOUNT | CONCLUSION_READS | CONCLUSION_NO_ALIASES, e)) {
+    const unsigned wanted = CONCLUSION_ACCOUNT | CONCLUSION_READS | CONCLUSION_STEPS | CONCLUSION_NO_ALIASES;
+    if (!explanation_read(&x, c, &run, wanted, e)) {
         free(c);
         return false;
     }

@@ -5,6 +5,7 @@
 
 #include "util/alloc.h"
 #include "util/text.h"
+#include "why/anchors.h"
 #include "why/node_homes.h"
 
 struct survey {
@@ -92,19 +93,23 @@ static bool processes_read(struct survey *s, struct drd_error *e)
         own.event = m->step.end.sequence + !m->is_probed;
     }
 
-    bool has_nodes = false;
+    uint32_t *running = NULL;
+    size_t count = 0;
     for (const struct store_process *p = names->process; p < names->process + names->processes; p++) {
-        const struct moment_node *n = running_node_in(s, p->number);
-        if (!n)
-            continue;
-        struct why_subject subject = own;
-        if (p->number != own.process) /* Times would not do: many events can have the same time. */
-            subject = (struct why_subject){-1, p->number, .event = MAX(n->next_event, n->step.sequence)};
-        has_nodes = true;
-        if (!process_read(s, &subject, e))
-            return false;
+        if (running_node_in(s, p->number))
+            *ARRAY_ADD(running, count) = p->number;
     }
-    return has_nodes || process_read(s, &own, e);
+    anchors_facts_prepare(s->why, running, count);
+
+    bool is_read = count || process_read(s, &own, e);
+    for (size_t i = 0; is_read && i < count; i++) {
+        const struct moment_node *n = running_node_in(s, running[i]);
+        /* Times would not do: many events can have the same time. */
+        const struct why_subject other = {-1, running[i], .event = MAX(n->next_event, n->step.sequence)};
+        is_read = process_read(s, running[i] == own.process ? &own : &other, e);
+    }
+    free(running);
+    return is_read;
 }
 
 static void unread_nodes_list(const struct survey *s)
