@@ -27,6 +27,7 @@
 #define SECOND 1000000000u
 #define TEARDOWN_MOST (3ull * SECOND) /* from the signal of a timeout to the end of the command */
 #define REPORT_MOST (SECOND / 20)     /* from the end of a wait to the report of its failure */
+#define PAUSE_SHARE 20                /* A pause of this fraction of a run may be a wait for a node. */
 
 struct search {
     struct conclusion *c;
@@ -382,6 +383,26 @@ static void deadlock_fingerprint(struct conclusion *c, const struct conclusion_r
     fingerprint_replace(c, run, &d->name);
 }
 
+/* Every cluster committed entries until the failure, and no node is seen to lag with its applies. So nobody was waiting
+ * for a node. In a short test, a short pause may be such a wait. */
+static bool has_worked_to_end(const struct search *s)
+{
+    const struct raft_progress *progress = &s->c->progress;
+    const uint64_t end = MIN(progress->until, s->c->end);
+    const uint64_t begin = MIN(store_processes_begin(s->run->process, s->run->processes), end);
+    const uint64_t pause = MIN(STALL_SHORTEST, (end - begin) / PAUSE_SHARE);
+    for (size_t i = 0; i < progress->clusters; i++) {
+        if (progress->cluster[i].commit_time + pause < end)
+            return false;
+    }
+    const struct raft_model *m = s->c->model;
+    for (const struct raft_node *n = m->node; n < m->node + m->nodes; n++) {
+        if (n->applied && n->applied < n->commit)
+            return false;
+    }
+    return progress->clusters > 0;
+}
+
 /* Raft's own state says nothing about the failure, and the nodes have processes of their own. */
 static bool is_unexplained(const struct search *s)
 {
@@ -457,7 +478,8 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     bool is_hang = s.is_timeout || s.stall || is_leak;
     bool is_failed_test = s.item && *s.item->test && c->kind == CONCLUSION_CHECK;
     s.wants_reporter = is_hang || (wanted & CONCLUSION_SOURCE && is_failed_test);
-    s.wants_nodes = wanted & (CONCLUSION_SOURCE | CONCLUSION_WAITS) && is_unexplained(&s);
+    s.wants_nodes =
+        wanted & (CONCLUSION_SOURCE | CONCLUSION_WAITS) && is_unexplained(&s) && (is_hang || !has_worked_to_end(&s));
     const struct stall_span span = stall_span_find(&c->verdict);
     const bool is_shown = wanted & (CONCLUSION_SOURCE | CONCLUSION_WAITS);
     const bool may_name_failure = s.wants_reporter;
