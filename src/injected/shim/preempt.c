@@ -7,7 +7,7 @@
  * A preempted thread will probably compute on. So it keeps its site for a while, and gets the detour back after each
  * record. The visits are then counted from that record, and need no anchor.
  *
- * The simulator preempts only a thread that spin.c has chosen, and spin_probe.c chooses its sites. */
+ * The simulator preempts only a thread that spin.c has chosen, and spin_stop.c chooses its sites. */
 #include "shim/preempt.h"
 
 #include "shim/holds.h"
@@ -390,7 +390,7 @@ bool preempt_look(ucontext_t *frame)
         if (!has_detour() && has_given_up(frame)) {
             preempt_cancel();
             if (simulated)
-                spin_preempted(frame, false);
+                stop_preempted(frame, false);
             return simulated;
         }
         if (!has_detour() || watch.needs_anchor)
@@ -458,7 +458,7 @@ static void simulated_stop(ucontext_t *frame)
     point_write(frame, processor_time(), PREEMPTION_HOLDS);
     preempt_cancel();
     self.depth--;
-    spin_preempted(frame, true);
+    stop_preempted(frame, true);
 }
 
 /* ---- stopping ---- */

@@ -208,7 +208,7 @@ void preempt_drop_site(void); /* from a fault: it is too slow */
 /* preempt.c: in the simulator */
 void preempt_observe(void); /* at each probe */
 /* The thread will stop at `site`, unless it leaves that code or makes a record. touched.c has seen one round of its
- * loop. With `site` 0 it stops at the site of preempt_count, or else anywhere. The stop calls spin_preempted. False: it
+ * loop. With `site` 0 it stops at the site of preempt_count, or else anywhere. The stop calls stop_preempted. False: it
  * cannot be stopped exactly. */
 bool preempt_ask(uintptr_t site, const struct detour_code *code);
 bool preempt_is_asked(void);

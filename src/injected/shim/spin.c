@@ -248,8 +248,7 @@ uint64_t spin_luck(void)
 void spin_suspected(ucontext_t *frame)
 {
     if (preempt_is_asked()) { /* The search for an anchor has a timer, which may have rung inside the gate. */
-        if (!self.preemption.has_detour)
-            interrupt_rings(frame);
+        interrupt_rings(frame);
         return;
     }
 
@@ -279,5 +278,5 @@ void spin_suspected(ucontext_t *frame)
     else if (makes_calls)
         calls.are_overdue = true;
     else
-        probe_force(frame, rule);
+        stop_force(frame, rule);
 }

@@ -1,9 +1,6 @@
 /* A probe single-steps a thread that computes. If its states repeat, the thread waits. It then stops at a point of the
  * cycle that does not depend on when the signal came, so the same seed still gives the same run. This file finds short
- * cycles, and spin_path.c finds longer ones.
- *
- * A replay must stop in the same round. A probe that follows a wait has seen each step since that record, so it counts
- * the arrivals. Any other probe surveys one more round, and then lets preempt.c stop the thread. */
+ * cycles, and spin_path.c finds longer ones. */
 #include "shim/spin_probe.h"
 
 #include "shim/door.h"
@@ -15,8 +12,6 @@
 #define STEPS_LEAST 16
 #define REPEATS 4
 #define STACK_WORDS 16
-#define ARRIVALS_EXACT 8 /* with equal registers, after which a replay takes a rough stop for found */
-#define ARRIVALS_LOOSE 256
 
 static uintptr_t counting_loop; /* where a loop that counts its iterations was stopped last */
 
@@ -30,17 +25,8 @@ static struct {
     uint32_t period;  /* of a short cycle */
     bool is_exact;    /* Its registers repeat. */
     bool follows_wait;
-    bool is_forced;
+    bool is_stopping; /* spin_stop.c gets the steps. */
 } probe;
-
-/* The round after the step at which the thread should have stopped. */
-static struct {
-    uint32_t steps_left; /* 0: there is no survey */
-    bool counts;         /* The thread only gets a detour, and does not stop yet. */
-    uintptr_t first;
-    uintptr_t site; /* the first instruction that has room for a detour */
-    struct detour_code code;
-} survey;
 
 static uint64_t exact[STEPS_MOST] LARGE;  /* all registers, and the top of the stack */
 static uint64_t branch[STEPS_MOST] LARGE; /* the instruction, and the flags if it is a conditional branch */
@@ -159,14 +145,14 @@ static void probe_decide(void)
 
 bool probe_is_under_way(void)
 {
-    return probe.most || probe.follows_path || survey.steps_left;
+    return probe.most || probe.follows_path || probe.is_stopping;
 }
 
-static void probe_end(ucontext_t *frame)
+void probe_end(ucontext_t *frame)
 {
     probe.most = 0;
     probe.follows_path = false;
-    survey.steps_left = 0;
+    probe.is_stopping = false;
     frame_step(frame, false);
 }
 
@@ -185,7 +171,7 @@ void probe_begin(ucontext_t *frame, enum spin_rule rule, uint32_t steps, bool ha
     state_note(frame, 0, is_branch);
     probe.rule = rule;
     probe.steps = probe.traps = probe.stop_at = 0;
-    probe.is_exact = probe.follows_wait = probe.is_forced = false;
+    probe.is_exact = probe.follows_wait = false;
     probe.most = steps < STEPS_MOST ? steps : STEPS_MOST - 1;
     probe.follows_path = path_begin(rule, has_worked, spin_luck());
     if (probe.follows_path)
@@ -193,105 +179,29 @@ void probe_begin(ucontext_t *frame, enum spin_rule rule, uint32_t steps, bool ha
     frame_step(frame, probe_is_under_way());
 }
 
-/* ---- stopping ---- */
-
-/* The next probe gets as many steps as it took to find a short cycle. */
-static void thread_stop(struct hold h)
+void probe_resume(ucontext_t *frame, enum spin_rule rule, uint32_t steps)
 {
-    const enum spin_rule next = probe.rule == SPIN_SHORT ? SPIN_SHORT : SPIN_KNOWN;
-    if (!spin_wait(h, next) || probe.is_forced)
-        return;
-    probe_begin(h.frame, next, probe.stop_at, true);
+    probe_begin(frame, rule, steps, true);
     probe.follows_wait = true;
 }
 
-void spin_preempted(ucontext_t *frame, bool is_recorded)
-{
-    thread_stop((struct hold){.frame = frame,
-                              .is_preempted = is_recorded,
-                              .is_rough = !is_recorded,
-                              .arrivals = probe.is_exact ? ARRIVALS_EXACT : ARRIVALS_LOOSE,
-                              .registers = probe.is_exact ? frame_kept(frame) : 0});
-}
-
-void probe_force(ucontext_t *frame, enum spin_rule rule)
-{
-    probe.rule = rule;
-    probe.is_exact = false;
-    probe.is_forced = true;
-    if (!preempt_ask(0, NULL))
-        spin_preempted(frame, false);
-}
-
-static uint32_t place_at(uint32_t step)
+uint32_t probe_place(uint32_t step)
 {
     return probe.stop_at ? (uint32_t)place[step % probe.period] : path_place(step);
 }
 
-/* 0: a breakpoint may count otherwise, because the instruction repeats itself. */
-static uint32_t arrivals_count(uintptr_t pc)
-{
-    uint32_t arrivals = 0;
-    for (uint32_t step = 0; step <= probe.steps; step++) {
-        if (place_at(step) == (uint32_t)pc && place_at(step + 1) == (uint32_t)pc)
-            return 0;
-        arrivals += place_at(step) == (uint32_t)pc;
-    }
-    return arrivals;
-}
-
-/* A loop that may end must compute for as long as it waits. A detour goes on counting meanwhile. */
-static void count_step(ucontext_t *frame)
-{
-    const uintptr_t pc = frame_pc(frame);
-    if ((uint32_t)pc != place_at(probe.steps) || !--survey.steps_left) {
-        probe_end(frame);
-    } else if (detour_is_possible_at(pc, &survey.code)) {
-        probe_end(frame);
-        preempt_count(pc, &survey.code, arrivals_count(pc) - 1);
-    }
-}
-
-static void survey_step(ucontext_t *frame)
-{
-    if (survey.counts) {
-        count_step(frame);
-        return;
-    }
-    if (!survey.site && detour_is_possible_at(frame_pc(frame), &survey.code))
-        survey.site = frame_pc(frame);
-    touched_note(frame);
-    if (--survey.steps_left)
-        return;
-
-    probe_end(frame);
-    if (frame_pc(frame) != survey.first) /* It has left the loop. */
-        return;
-
-    /* Without a site, a loop that changes its registers may still come to other code, as a string instruction does. */
-    const bool may_find_site = survey.site || !probe.is_exact;
-    if (!may_find_site || !preempt_ask(survey.site, &survey.code))
-        spin_preempted(frame, false);
-}
-
 static void probe_stop(ucontext_t *frame)
 {
-    const bool must_work = probe.follows_wait && !probe.stop_at && path_may_end();
-    const uint32_t arrivals = probe.follows_wait && !must_work ? arrivals_count(frame_pc(frame)) : 0;
-    if (arrivals) {
-        probe_end(frame);
-        thread_stop((struct hold){.frame = frame, .arrivals = arrivals});
-        return;
-    }
-
-    survey = (typeof(survey)){.steps_left = 1 + (probe.stop_at ? probe.period : path_period()),
-                              .counts = must_work,
-                              .first = frame_pc(frame)};
-    touched_begin();
-    survey_step(frame);
+    const bool is_short = probe.stop_at;
+    const struct found_loop found = {.rule = probe.rule,
+                                     .period = is_short ? probe.period : path_period(),
+                                     .cycle_steps = probe.stop_at,
+                                     .is_exact = probe.is_exact,
+                                     .may_end = !is_short && path_may_end(),
+                                     .follows_wait = probe.follows_wait};
+    probe.is_stopping = true;
+    stop_begin(frame, probe.steps, &found);
 }
-
-/* ---- stepping ---- */
 
 static void cycle_step(const ucontext_t *frame, bool is_branch)
 {
@@ -313,12 +223,12 @@ static void probe_step(ucontext_t *frame)
         probe_end(frame);
         return;
     }
-    if (survey.steps_left) {
-        survey_step(frame);
+    if (probe.is_stopping) {
+        stop_step(frame, probe.steps);
         return;
     }
     if (probe.stop_at) {
-        if ((uint32_t)frame_pc(frame) != place_at(probe.steps))
+        if ((uint32_t)frame_pc(frame) != probe_place(probe.steps))
             probe_end(frame);
         else if (probe.steps == probe.stop_at)
             probe_stop(frame);
