@@ -12,10 +12,10 @@
 #include "util/monotonic.h"
 #include "util/units.h"
 
-#define WORTH_CACHING (7 * SECOND / 10) /* Like the next, this is processor time. */
-#define HALF_DUE (10 * SECOND)          /* If half of the events take longer, the graph begins again, and later. */
-#define EVENTS_LEAST 500                /* that it then covers */
-#define PAUSES_MOST 128                 /* of one stretch: 500 million instructions, or about 15 s */
+#define WORTH_CACHING (SECOND / 8) /* Like the next, this is processor time. */
+#define HALF_DUE (10 * SECOND)     /* If half of the events take longer, the graph begins again, and later. */
+#define EVENTS_LEAST 500           /* that it then covers */
+#define PAUSES_MOST 128            /* of one stretch: 500 million instructions, or about 15 s */
 #define LOOK_EVERY (SECOND / 10)
 #define REGISTER_R11 11
 
