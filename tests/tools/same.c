@@ -1,4 +1,4 @@
-/* Whether runs hold the same streams, byte for byte, whatever chunks they were cut into.
+/* Whether runs hold the same records, as trace_repeats compares them, whatever chunks they were cut into.
  *
  *   same [--nodes] A B...    --nodes: but for what drd itself wrote down
  *   same --short A B...      only the records that the gate's short way can write; there must be some
@@ -61,15 +61,22 @@ static void run_free(struct run *r)
 
 static bool nodes_only, short_only;
 
-/* The record of a stream that holds this byte, or the last one before it. */
-static struct trace_event event_at(const struct bytes *b, uint64_t at)
+struct cursor {
+    const uint8_t *at, *end;
+    struct trace_state state;
+    bool was_entered; /* The call stalled on a busy machine, and its data is in a TRACE_ENTER. */
+};
+
+/* Leaves the cursor and the event as they are if no whole record follows. */
+static bool record_next(struct cursor *c, struct trace_event *event)
 {
-    struct trace_state state = {0};
-    struct trace_event event = {0}, next;
-    const uint8_t *p = b->at, *end = b->at + b->size;
-    while (p && p < end && (uint64_t)(p - b->at) <= at && (p = trace_decode(p, end, &state, &next)))
-        event = next;
-    return event;
+    struct trace_event next;
+    const uint8_t *behind = c->at && c->at < c->end ? trace_decode(c->at, c->end, &c->state, &next) : NULL;
+    if (behind) {
+        c->at = behind;
+        *event = next;
+    }
+    return behind;
 }
 
 /* Where two streams of a process part. */
@@ -81,15 +88,17 @@ struct parting {
 
 static bool streams_part(const struct bytes *x, const struct bytes *y, struct parting *p)
 {
-    uint64_t size = x->size < y->size ? x->size : y->size, at = 0;
-    while (at < size && x->at[at] == y->at[at])
-        at++;
-    if (at == x->size && at == y->size)
-        return false;
-    p->byte = at;
-    p->a = event_at(x, at);
-    p->b = event_at(y, at);
-    return true;
+    struct cursor a = {.at = x->at, .end = x->at + x->size};
+    struct cursor b = {.at = y->at, .end = y->at + y->size};
+    for (;;) {
+        p->byte = (uint64_t)(a.at - x->at);
+        const bool has_a = record_next(&a, &p->a);
+        const bool has_b = record_next(&b, &p->b);
+        if (has_a != has_b || (has_a && !trace_repeats(&p->a, &p->b)))
+            return true;
+        if (!has_a) /* A killed process may leave a part of a record. */
+            return a.end - a.at != b.end - b.at || (a.at < a.end && memcmp(a.at, b.at, (size_t)(a.end - a.at)) != 0);
+    }
 }
 
 static bool has_short_way(int32_t code)
@@ -102,16 +111,10 @@ static bool has_short_way(int32_t code)
     return false;
 }
 
-struct cursor {
-    const uint8_t *at, *end;
-    struct trace_state state;
-    bool was_entered; /* The call stalled on a busy machine, and its data is in a TRACE_ENTER. */
-};
-
 static bool short_next(struct cursor *c, struct trace_event *event)
 {
     c->was_entered = false;
-    while (c->at && c->at < c->end && (c->at = trace_decode(c->at, c->end, &c->state, event))) {
+    while (record_next(c, event)) {
         if (has_short_way(event->code))
             return true;
         if (event->call >= 0)

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 
 #include "trace/numbers.h"
+#include "trace/preemption.h"
 
 #define NS_PER_SECOND 1000000000ull
 
@@ -330,6 +331,19 @@ static bool is_zero(struct trace_bytes time)
         if (time.data[i])
             return false;
     return time.length > 0;
+}
+
+static bool is_before_wait(const struct trace_event *event)
+{
+    const bool is_exact = event->code == TRACE_INTERRUPTED && event->fields >= INTERRUPTED_FIELDS;
+    return is_exact && event->field[INTERRUPTED_FLAGS] & PREEMPTION_HOLDS;
+}
+
+bool trace_repeats(const struct trace_event *a, const struct trace_event *b)
+{
+    if (is_before_wait(a) && is_before_wait(b))
+        return a->field[INTERRUPTED_PC] == b->field[INTERRUPTED_PC];
+    return a->raw.length == b->raw.length && !memcmp(a->raw.data, b->raw.data, a->raw.length);
 }
 
 bool trace_unhandled(const struct trace_event *event)

@@ -66,6 +66,9 @@ bool trace_timed_out(const struct trace_event *event);
 /* Bytes from outside, no file's. Eight of them are an eventfd's or a timerfd's, by which threads and timers wake an event loop. */
 bool trace_heard(const struct trace_event *event);
 
+/* Whether two simulations did the same. How long a busy loop ran before its wait does not follow from the seed. */
+bool trace_repeats(const struct trace_event *a, const struct trace_event *b);
+
 /* A call that DRD does not know. One that the kernel does not know either has done nothing. */
 bool trace_unhandled(const struct trace_event *event);
 

@@ -70,11 +70,6 @@ static void note(struct parting *p, const struct store_process *process, const s
         snprintf(p->words, p->size, "%s: %s, again: %s", name, first, again);
 }
 
-static bool same(const struct trace_event *a, const struct trace_event *b)
-{
-    return a->raw.length == b->raw.length && !memcmp(a->raw.data, b->raw.data, a->raw.length);
-}
-
 static bool is_same_call(const struct trace_event *a, const struct trace_event *b)
 {
     return a->code == b->code;
@@ -132,7 +127,7 @@ static int runs_compare(struct parting *p, const char *first, const char *again,
 
 int parting_find(const char *first, const char *again, char *words, size_t size, struct drd_error *e)
 {
-    return runs_compare(&(struct parting){same, UINT64_MAX, words, size}, first, again, e);
+    return runs_compare(&(struct parting){trace_repeats, UINT64_MAX, words, size}, first, again, e);
 }
 
 int parting_find_calls(const char *first, const char *again, uint64_t until, char *words, size_t size, struct drd_error *e)
