@@ -31,6 +31,7 @@ HOT void loader_trap_end(ucontext_t *frame, const struct call *call, bool on_pur
 }
 
 uintptr_t loader_first_stack;
+uintptr_t loader_strings, loader_strings_end;
 
 bool loader_owns(uintptr_t at)
 {

@@ -263,6 +263,8 @@ static void stack_build(struct stack *s, char **argv, char **env, const Elf64_au
         *s->at++ = put_string(s, env[i]);
     *s->at++ = 0;
     s->environment_end = (uintptr_t)s->strings;
+    loader_strings = s->arguments;
+    loader_strings_end = s->environment_end;
     vector_build(s, from, own, name);
 }
 

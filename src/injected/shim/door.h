@@ -58,6 +58,7 @@ bool loader_has(uintptr_t pc);  /* code of the loader's own */
 bool loader_owns(uintptr_t at); /* any memory of the loader or of the recording */
 /* An address in the stack that the kernel has made. The program has another. */
 extern uintptr_t loader_first_stack;
+extern uintptr_t loader_strings, loader_strings_end; /* the program's arguments and environment */
 
 /* linking.c: what ld.so does is a part of START. Live, and again: */
 bool loader_has_linker(void); /* glibc's ld.so */

@@ -92,7 +92,7 @@ uint64_t page_digest(const uint64_t *word)
 
 bool memory_may_differ(uintptr_t from, size_t bytes)
 {
-    if (loader_has_signal_frame(from, bytes))
+    if (loader_has_signal_frame(from, bytes) || (from < loader_strings_end && from + bytes > loader_strings))
         return true;
     for (const struct thread *t = loader_thread_after(NULL); t; t = loader_thread_after(t))
         if (t != &self && t->call && outputs_may_cover(t->call, from, bytes))

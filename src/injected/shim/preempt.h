@@ -177,7 +177,7 @@ uint64_t anchor_search_patience(void); /* ns without a visit after which the sit
 bool pages_each(size_t end_bytes, bool (*take)(const uint64_t *page));
 uint64_t page_digest(const uint64_t *word); /* 0 for a page of zeros */
 /* A signal frame has gaps that the kernel does not write. And the kernel may already have answered another thread's
- * call, which a replay does only at that thread's record. */
+ * call, which a replay does only at that thread's record. Arguments and variables may be masked secrets. */
 bool memory_may_differ(uintptr_t from, size_t bytes);
 
 /* memory_digest.c */

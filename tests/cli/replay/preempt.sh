@@ -87,7 +87,17 @@ else
     has 'likely cause: at event .* could not verify|events: not verified'
 fi
 
-# That takes too long in a larger process.
+# The digest leaves out the environment, so a replay without the secret gives the same answer. The padding keeps
+# the secret out of the vector registers.
+export API_TOKEN=4f9c1e7ab2d84c55
+padding=$(printf %0200d 0)
+record secret -- env -i "A=$padding" "API_TOKEN=$API_TOKEN" "Z=$padding" "$node" repeats-out-of-sight
+"$drd" replay secret.drd >with 2>err || true
+unset API_TOKEN
+"$drd" replay secret.drd >out 2>err || true
+[ "$(grep -c 'identical to' with)" = "$(grep -c 'identical to' out)" ] || wrong "a missing secret changes the digest"
+
+# A digest takes too long in a larger process.
 record unverified -- "$node" repeats-in-huge
 event=$(sed -n '/not verified as unique/s/^n@\([0-9]*\) .*/\1/p' unverified.log)
 expect 0 "$drd" show --json unverified.drd
