@@ -22,7 +22,8 @@ follow_in "$scratch/manual" "$drd" answer.md
 # The example's messages are msgpack. Each run has its own leader, so the passing run is no clue.
 expect 1 "$drd" explain -v @~1
 says 'had answered Add command="c" with AddReply entries='
-says 'timeout chosen at n.@[0-9]+ with getrandom'
+# After a slow sync, the timer expires earlier than its record suggests. DRD then claims less about the random number.
+says 'timeout chosen at n.@[0-9]+ with getrandom|last random number at n.@[0-9]+, from getrandom'
 lacks '\\x|^PASSING|refused the connection'
 expect 0 "$drd" log --all @~1
 says '20 bytes Add command="a"'
