@@ -20,7 +20,7 @@ static bool page_count(const uint64_t *)
 bool memory_digest_is_affordable(uint64_t ns)
 {
     pages_left = ns / PAGE_COST < PAGES_MOST ? ns / PAGE_COST : PAGES_MOST;
-    return pages_each(MAPPING_END_MOST, page_count);
+    return pages_each_but_code(page_count);
 }
 
 /* The dynamic linker times itself, by reads of the counter that are not recorded. */
@@ -49,6 +49,6 @@ static bool page_add(const uint64_t *page)
 uint64_t memory_digest(void)
 {
     sum = 0;
-    pages_each(MAPPING_END_MOST, page_add);
+    pages_each_but_code(page_add);
     return sum;
 }

@@ -10,6 +10,7 @@
 struct walk {
     size_t end_bytes;
     bool (*take)(const uint64_t *page);
+    bool omits_code;
     size_t taken;
     bool is_over;
     bool has_skipped;
@@ -52,12 +53,12 @@ static void range_walk(struct walk *w, uintptr_t from, uintptr_t to)
     }
 }
 
-/* The kernel writes to the ring of io_setup(2) at any moment. A file's code is writable after a breakpoint. */
+/* The kernel writes to the ring of io_setup(2) at any moment. */
 static void mapping_walk(const struct map_line *m, void *context)
 {
     struct walk *w = context;
     const bool is_writable = (m->protection & (PROT_READ | PROT_WRITE)) == (PROT_READ | PROT_WRITE);
-    const bool is_code = m->protection & PROT_EXEC && m->inode;
+    const bool is_code = w->omits_code && m->protection & PROT_EXEC && m->inode && !m->is_shared;
     const bool is_first_stack = loader_first_stack - m->from < m->to - m->from;
     if (!is_writable || is_code || is_first_stack || !is_of_program(m->from) || text_starts(m->name, "/[aio]"))
         return;
@@ -71,11 +72,20 @@ static void mapping_walk(const struct map_line *m, void *context)
     w->has_skipped = true;
 }
 
-bool pages_each(size_t end_bytes, bool (*take)(const uint64_t *page))
+static bool pages_walk(struct walk w)
 {
-    struct walk w = {.end_bytes = end_bytes, .take = take};
     maps_each(mapping_walk, &w);
     return w.taken && !w.is_over && !w.has_skipped; /* No page is found if /proc is out of reach. */
+}
+
+bool pages_each(size_t end_bytes, bool (*take)(const uint64_t *page))
+{
+    return pages_walk((struct walk){.end_bytes = end_bytes, .take = take});
+}
+
+bool pages_each_but_code(bool (*take)(const uint64_t *page))
+{
+    return pages_walk((struct walk){.end_bytes = MAPPING_END_MOST, .take = take, .omits_code = true});
 }
 
 uint64_t page_digest(const uint64_t *word)

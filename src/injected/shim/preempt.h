@@ -175,6 +175,8 @@ uint64_t anchor_search_patience(void); /* ns without a visit after which the sit
 /* Goes by address, until `take` returns false. Of a larger mapping it lists only `end_bytes` at each end. True: it has
  * listed all. */
 bool pages_each(size_t end_bytes, bool (*take)(const uint64_t *page));
+/* A breakpoint makes a file's code writable, and a replay has other breakpoints. */
+bool pages_each_but_code(bool (*take)(const uint64_t *page));
 uint64_t page_digest(const uint64_t *word); /* 0 for a page of zeros */
 /* A signal frame has gaps that the kernel does not write. And the kernel may already have answered another thread's
  * call, which a replay does only at that thread's record. Arguments and variables may be masked secrets. */

@@ -69,6 +69,38 @@ has 'inexact preemptions: the calls match, but the memory may differ'
 expect 0 "$drd" show in-place.drd
 grep -q 'at a point that a replay finds by time' out || wrong "drd show does not count the interruptions by time"
 
+# The rounds differ only in a word of a file's mapping that is executable, as code is after a breakpoint.
+cat >executable.c <<'END'
+#include <pthread.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+static _Alignas(4096) long rounds[512] = {1};
+static volatile int stop;
+
+static void *work(void *nothing)
+{
+    while (!stop)
+        __atomic_fetch_add(rounds, 1, __ATOMIC_RELAXED);
+    return nothing;
+}
+
+int main(void)
+{
+    pthread_t worker;
+    mprotect(rounds, sizeof rounds, PROT_READ | PROT_WRITE | PROT_EXEC);
+    pthread_create(&worker, NULL, work, NULL);
+    while (__atomic_load_n(rounds, __ATOMIC_RELAXED) == 1)
+        usleep(30000);
+    stop = 1;
+    pthread_join(worker, NULL);
+    printf("%ld\n", *rounds);
+}
+END
+cc -O2 -pthread -o executable executable.c
+exact executable -- ./executable
+
 # A replay that cannot reach the recorded state stops at that preemption, although the output would be the same.
 record random -- "$node" random
 event=$(sed -n '1s/^n@\([0-9]*\) .*/\1/p' random.log)
