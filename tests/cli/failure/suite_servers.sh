@@ -39,6 +39,7 @@ passing='three or restored or five or plain or skips'
     says 'incarnation 2'
 
     expect 0 "$drd" record -o leak.drd -- $pytest -k 'five or leaks'
+    kill "$(cat leaked.pid)"
     expect 0 "$drd" explain leak.drd
     says 'sleep#. after the last test: its own test left it running'
 }

@@ -73,7 +73,10 @@ def test_inspects(tmp_path, monkeypatch):
 
 
 def test_leaks():
-    subprocess.Popen(["sleep", "3"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    """The script that runs this test ends the process, so that it outlasts pytest on the slowest machine."""
+    leaked = subprocess.Popen(["sleep", "600"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    with open("leaked.pid", "w") as file:
+        print(leaked.pid, file=file)
     subprocess.run(["sleep", "0.3"], check=True)
 
 
