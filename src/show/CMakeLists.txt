@@ -11,7 +11,8 @@ target_link_options(drd PRIVATE -Wl,-z,now) # Each process that a search forks w
 
 # The page of drd report is part of the program; it names its script and style by their hashes.
 # page.S joins the files in this order.
-set(PAGE_PARTS page.html page.css panes.css dom.js run.js timeline.js arrows.js diagram.js nodes.js answer.js panes.js app.js)
+set(PAGE_PARTS page.html page.css panes.css dom.js run.js timeline.js arrows.js diagram.js nodes.js answer.js panes.js
+  pairing.js app.js)
 list(TRANSFORM PAGE_PARTS PREPEND page/web/)
 source_embeds(drd_cli page/page.S ${PAGE_PARTS})
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PAGE_PARTS})

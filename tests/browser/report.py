@@ -3,6 +3,7 @@
 import os
 import sys
 
+import alone
 import panes
 from page import Page, check, failures
 from webdriver import Browser
@@ -156,9 +157,9 @@ def links_name_one_row(browser):
 def two_runs(browser):
     page = Page(browser, "two")
     page.screenshot()
-    page.check("by chance" in page.text(".parted"), "does not say how the runs differ")
+    page.check("by chance" in page.text("#differences"), "does not say how the runs differ")
     for side in ("[data-run=A]", "[data-run=B]"):
-        page.check("first difference" in page.texts(f"{side} .row.here .tag"), "does not open at the difference")
+        page.check("compared entry" in page.texts(f"{side} .row.here .tag"), "does not open at the difference")
         for selector in (".subject", ".row.here", ".states"):
             page.check(page.shows(f"{side} {selector}"), "needs scrolling for", side, selector)
     page.search("leads term 2")
@@ -193,7 +194,7 @@ def without_scripts(browser):
         "Safety violated at index 2",
         "candidate of term 14",
         "a leader advances",
-        "drd replay",
+        "drd blame",
         "need JavaScript",
         "x=A",
     )
@@ -242,7 +243,7 @@ def main():
     tests += [links_work, two_runs, looks, without_scripts, hostile]
     audited = ["T07", "T21", "two"]
     if os.uname().machine == "x86_64":
-        tests += [threads_have_lanes, links_name_one_row, *panes.TESTS]
+        tests += [threads_have_lanes, links_name_one_row, *panes.TESTS, *alone.TESTS]
         audited.append("violation")
 
     browser = Browser(sys.argv[1], sys.argv[2], "shots/driver.log")

@@ -68,7 +68,24 @@ if [ "$(uname -m)" = x86_64 ]; then
     printf '%s: ./store memory\n' a b c >Procfile
     printf 'workload\nat 12 operate a restart\n' >plan
     expect 1 "$drd" simulate --seed "${SEED:-1}" --plan plan -o lost.drd Procfile --put 'PUT /KEY/VALUE' --get 'GET /KEY'
-    for kind in violation crash stall lost; do
+
+    # The README's cluster. A later pass replaces the one whose page was written.
+    cp -R "$root/docs/examples/cluster" .
+    make -s -C cluster
+    (cd cluster && "$drd" record --runs 40 --jobs 8 -- sh test.sh >out 2>err) && wrong "the cluster never fails"
+    expect 0 "$drd" report -o pages/passed.html @passed
+    expect 0 "$drd" report -o pages/pair.html @passed @
+    expect 1 "$drd" diff --json @passed @
+    mv out pair.json
+    expect 0 "$drd" pack -o failed.drd @
+    expect 0 "$drd" report -o pages/cluster.html failed.drd
+    (cd cluster && "$drd" record --runs 20 --jobs 8 -- sh test.sh >out 2>err) || true
+
+    cp "$root/docs/examples/state/server.py" .
+    # shellcheck disable=SC2016 # The inner shell expands it.
+    expect 0 "$drd" simulate --seed 1 --watch-state -o possible.drd -- \
+        sh -c 'for i in 1 2 3; do DRD_NODE=n$i python3 server.py $i & done; wait'
+    for kind in violation crash stall lost possible; do
         expect 0 "$drd" report -o "pages/$kind.html" "$kind.drd"
     done
 fi

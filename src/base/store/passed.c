@@ -17,6 +17,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
+#define HASH_DIGITS 16 /* of a command, in a file's name */
 #define RECEIPT_FACT "receipt"
 #define LOOKED_AT 50 /* runs of the store, the latest: opening one takes a millisecond */
 
@@ -57,7 +58,7 @@ bool passed_latest(char out[PATH_MAX])
     for (struct dirent *entry; d && (entry = readdir(d));) {
         struct stat st;
         const char *suffix = strrchr(entry->d_name, '.');
-        bool is_run = suffix && !strcmp(suffix, ".run") &&
+        bool is_run = suffix == entry->d_name + HASH_DIGITS && !strcmp(suffix, ".run") &&
                       snprintf(path, sizeof path, "%s/%s", directory, entry->d_name) < PATH_MAX;
         if (is_run && !stat(path, &st) && is_newer(&st, &latest)) {
             latest = st;
@@ -168,6 +169,87 @@ bool passed_find(const char *command, const char *but, char out[PATH_MAX])
         found = true;
     }
     return found;
+}
+
+/* ---- ids ---- */
+
+/* Returns the name of a file in passed/, or NULL for another file. */
+static const char *kept_name(const char *path, char real[PATH_MAX])
+{
+    char directory[PATH_MAX], own[PATH_MAX];
+    if (!name_it("", directory, own) || !realpath(directory, own) || !realpath(path, real))
+        return NULL;
+    return text_is_below(real, own) && text_ends(real, ".run") ? text_base_name(real) : NULL;
+}
+
+void passed_hold(const char *path)
+{
+    char real[PATH_MAX];
+    struct stat st;
+    const char *name = kept_name(path, real);
+    if (!name || strlen(name) != HASH_DIGITS + strlen(".run") || stat(real, &st))
+        return;
+
+    /* Two commands that hold the run at once choose the same id. */
+    const uint64_t identity[] = {st.st_ino, (uint64_t)st.st_mtim.tv_sec, (uint64_t)st.st_mtim.tv_nsec};
+    const uint64_t id = XXH3_64bits(identity, sizeof identity) >> (64 - 4 * REFS_ID);
+    char *held = xasprintf("%.*s-%0*" PRIx64 ".run", (int)(name + HASH_DIGITS - real), real, REFS_ID, id);
+    char *pointer = xasprintf("%s.link", held);
+    if (!link(real, held) && !symlink(text_base_name(held), pointer) && rename(pointer, real))
+        unlink(pointer);
+    free(pointer);
+    free(held);
+}
+
+bool passed_id(const char *path, char id[REFS_ID + 1])
+{
+    char real[PATH_MAX];
+    const char *name = kept_name(path, real);
+    if (!name || strlen(name) != HASH_DIGITS + strlen("-") + REFS_ID + strlen(".run"))
+        return false;
+    snprintf(id, REFS_ID + 1, "%.*s", REFS_ID, name + HASH_DIGITS + strlen("-"));
+    return true;
+}
+
+/* Finds the next held run. `d` may be NULL. */
+static bool held_next(DIR *d, const char *directory, char path[PATH_MAX], char id[REFS_ID + 1])
+{
+    for (const struct dirent *entry; d && (entry = readdir(d));) {
+        const bool has_id = strlen(entry->d_name) > HASH_DIGITS + strlen(".run");
+        if (has_id && snprintf(path, PATH_MAX, "%s/%s", directory, entry->d_name) < PATH_MAX && passed_id(path, id))
+            return true;
+    }
+    return false;
+}
+
+bool passed_find_id(const char *id, char out[PATH_MAX])
+{
+    char directory[PATH_MAX], own[REFS_ID + 1];
+    DIR *d = name_it("", directory, out) ? opendir(directory) : NULL;
+    bool is_found = false;
+    while (!is_found && held_next(d, directory, out, own))
+        is_found = text_is(own, id);
+    if (d)
+        closedir(d);
+    return is_found;
+}
+
+uint64_t passed_sweep(void)
+{
+    char directory[PATH_MAX], path[PATH_MAX], id[REFS_ID + 1], latest[REFS_ID + 1];
+    DIR *d = name_it("", directory, path) ? opendir(directory) : NULL;
+    uint64_t bytes = 0;
+    while (held_next(d, directory, path, id)) {
+        struct stat st;
+        char *pointer = xasprintf("%s/%.*s.run", directory, HASH_DIGITS, text_base_name(path));
+        const bool is_latest = passed_id(pointer, latest) && text_is(latest, id);
+        if (!is_latest && !stat(path, &st) && !unlink(path))
+            bytes += (uint64_t)st.st_size;
+        free(pointer);
+    }
+    if (d)
+        closedir(d);
+    return bytes;
 }
 
 /* ---- passes in CI ---- */

@@ -6,7 +6,9 @@
 
 #include <limits.h>
 #include <stdbool.h>
+#include <stdint.h>
 
+#include "store/refs.h"
 #include "util/error.h"
 
 struct store;
@@ -31,6 +33,18 @@ bool passed_resolve(char out[PATH_MAX], struct drd_error *e);
 
 /* The latest other run that passed with this command in the directory of the run `but`: aside, or in the store. */
 bool passed_find(const char *command, const char *but, char out[PATH_MAX]);
+
+/* ---- ids ----
+ *
+ * The next pass of its command replaces a kept run. A *held* run survives that, and has an id: its file is HASH-ID.run,
+ * and the command's HASH.run is a symbolic link to it. */
+
+/* Does nothing for a run that is not kept aside, or if the store cannot be written. */
+void passed_hold(const char *path);
+bool passed_id(const char *path, char id[REFS_ID + 1]); /* False: the run is not held. */
+bool passed_find_id(const char *id, char out[PATH_MAX]);
+/* Deletes the held runs that a later pass has replaced. Returns their bytes. */
+uint64_t passed_sweep(void);
 
 /* ---- passes in CI ----
  *

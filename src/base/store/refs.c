@@ -349,7 +349,7 @@ static bool resolve_prefix(const char *reference, const struct refs_entry *all, 
             return error_set(e, DRD_EXIT_FATAL, "ambiguous run: %s may be %s or %s", reference, found->id, all[i].id);
         found = &all[i];
     }
-    if (!found && find_downloaded(reference, path))
+    if (!found && (passed_find_id(reference, path) || find_downloaded(reference, path)))
         return true;
     if (!found)
         return error_set(e, DRD_EXIT_FATAL, "no such run: %s (neither a file nor a prefix of a run id)", reference);
@@ -456,5 +456,5 @@ const char *refs_name(const char *path, char id[REFS_ID + 1])
         strcpy(id, all[i].id);
     }
     free(all);
-    return found || refs_downloaded_id(path, id) ? id : path;
+    return found || passed_id(path, id) || refs_downloaded_id(path, id) ? id : path;
 }

@@ -27,13 +27,14 @@ bool diagnostic_make_addition(struct diagnostic *d, const struct explanation *x,
  * nothing to report, or cannot be read. `d` is then empty. */
 bool diagnostic_read(struct diagnostic *d, const char *path, const char *run);
 
-/* The parts of a first screen that outcome.c shares. `probes_matter` says whether the answer rests on what they read.
+/* The parts of a first screen that outcome_text.c shares. `probes_matter` says whether the answer rests on what they
+ * read.
  */
 void diagnostic_add_probes(struct diagnostic *d, const struct verdict *v, const char *name, bool probes_matter);
 void diagnostic_add_asides(struct diagnostic *d, const struct verdict *v);
 
-/* outcome.c: on a terminal, a few lines replace the verdict's sections if nothing failed. A warning's first screen has
- * the next step already. */
+/* outcome_text.c: on a terminal, a few lines replace the verdict's sections if nothing failed. A warning's first screen
+ * has the next step already. */
 bool outcome_is_short(const struct explanation *x);
 void outcome_print(const struct explanation *x, bool is_below_warning, const struct verdict_style *style, FILE *out);
 

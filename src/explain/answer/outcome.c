@@ -1,22 +1,14 @@
-/* What a terminal shows about a run in which nothing failed. All of it comes from the record of checks.
- *
- *     passed: no property of Raft was violated in what DRD checked
- *     compared:     leaders, votes, logs and 3 commits of n1, n2 and n3
- *     not checked:  state machines, clients' reads and writes, durability
- *
- * No text is cut, since it may end with a remedy. */
+#include "answer/outcome.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "account/account.h"
 #include "answer/answer.h"
 #include "conclude/states.h"
 #include "describe/beside.h"
-#include "doc/fold.h"
-#include "screen/parts.h"
 #include "sections/tests.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -24,41 +16,19 @@
 #include "verdict/names.h"
 #include "verdict/test_checks.h"
 
-#define LABEL_COLUMNS 14 /* "not checked:  " */
 #define NODES_NAMED 5
 #define GAPS_SHOWN 3 /* of one kind */
 #define LIST_ITEMS 12
 
-struct page {
-    const struct explanation *x;
-    const struct verdict *v;
-    const struct verdict_style *style;
-    FILE *out;
-};
-
 /* ---- rows and lists ---- */
 
-/* The text begins at `column`, and so do its later rows unless `column` is 0. */
-__attribute__((format(printf, 5, 6))) static void row_print(const struct page *p, const char *color, const char *label,
-                                                            size_t column, const char *format, ...)
+__attribute__((format(printf, 4, 5))) static void row_add(struct outcome *o, enum outcome_tone tone, const char *label,
+                                                          const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    char *text = xvasprintf(format, arguments);
+    *ARRAY_ADD(o->row, o->rows) = (struct outcome_row){tone, label, xvasprintf(format, arguments)};
     va_end(arguments);
-    char *visible = text_visible(text, strlen(text), 0);
-    const size_t width = p->style->width ?: DIAGNOSTIC_COLUMNS, margin = column ?: strlen("  ");
-    size_t used = column ?: strlen(label) + strlen(": ");
-    assert(used > strlen(label));
-
-    fprintf(p->out, "%s%s:%s%*s", color, label, p->style->plain, (int)(used - strlen(label) - 1), "");
-    for (const char *row = visible; *row; used = margin) {
-        const size_t length = fold_row(row, width > used ? width - used : 1);
-        fprintf(p->out, "%*s%.*s\n", row == visible ? 0 : (int)margin, "", (int)length, row);
-        row += length + strspn(row + length, " ");
-    }
-    free(visible);
-    free(text);
 }
 
 struct list {
@@ -125,29 +95,28 @@ static bool has_compared_data(const struct verdict *v)
     return v->states && v->states->report->indexes;
 }
 
-static bool is_unchecked(const struct verdict *v)
+bool outcome_is_unchecked(const struct verdict *v)
 {
     return claims_cause_kind(&v->claims) == CLAIM_UNCHECKED || v->outcome == RUN_UNCHECKED;
 }
 
-static void title_print(const struct page *p)
+static void title_add(struct outcome *o)
 {
-    const struct verdict *v = p->v;
-    const char *warn = p->style->warn;
+    const struct verdict *v = o->verdict;
     const bool has_passed = account_has_passed(v->account);
-    if (is_unchecked(v))
-        row_print(p, warn, "unchecked", 0, "%s", verdict_unchecked(v));
+    if (outcome_is_unchecked(v))
+        row_add(o, OUTCOME_WARNS, "unchecked", "%s", verdict_unchecked(v));
     else if (has_passed && v->tests && v->tests->red_units)
-        row_print(p, warn, "warning", 0, "the command exited with 0, but not all of its tests passed");
+        row_add(o, OUTCOME_WARNS, "warning", "the command exited with 0, but not all of its tests passed");
     else if (has_passed && v->status == VERDICT_NONE && checked_saw_no_log(v))
-        row_print(p, warn, "passed", 0, "no property of Raft was violated, but DRD saw no node's log");
+        row_add(o, OUTCOME_WARNS, "passed", "no property of Raft was violated, but DRD saw no node's log");
     else if (has_passed && v->status == VERDICT_NONE)
-        row_print(p, p->style->good, "passed", 0, "no property of Raft was violated in what DRD checked");
+        row_add(o, OUTCOME_GOOD, "passed", "no property of Raft was violated in what DRD checked");
     else if (has_passed && !verdict_has_raft(v))
-        row_print(p, p->style->strong, "passed", 0, "DRD found no Raft in this run, so it checked no property of Raft");
+        row_add(o, OUTCOME_PLAIN, "passed", "DRD found no Raft in this run, so it checked no property of Raft");
     else
-        row_print(p, warn, "unknown", 0, "%s, but DRD could not check %s",
-                  has_passed ? "the command passed" : "nothing has failed", v->model->nodes ? "all of Raft" : "Raft");
+        row_add(o, OUTCOME_WARNS, "unknown", "%s, but DRD could not check %s",
+                has_passed ? "the command passed" : "nothing has failed", v->model->nodes ? "all of Raft" : "Raft");
 }
 
 /* ---- what was compared, and what was not ---- */
@@ -170,9 +139,9 @@ static void count_add(struct list *l, uint64_t count, const char *noun)
         list_add(l, xasprintf("%s %s%s", text_count(count, number, sizeof number), noun, text_plural(count)));
 }
 
-static void compared_print(const struct page *p)
+static void compared_add(struct outcome *o)
 {
-    const struct verdict *v = p->v;
+    const struct verdict *v = o->verdict;
     const unsigned parts = parts_compared(v);
     struct list l = {0};
     parts_add(&l, parts & (SIGHT_ROLES | SIGHT_VOTES));
@@ -196,7 +165,7 @@ static void compared_print(const struct page *p)
     count_add(&l, v->history.operations, "client operation");
     char *text = list_join(&l, "; ", "; ");
     if (*text)
-        row_print(p, p->style->strong, "compared", LABEL_COLUMNS, "%s", text);
+        row_add(o, OUTCOME_PLAIN, "compared", "%s", text);
     free(text);
 }
 
@@ -213,9 +182,9 @@ static const char *gap_name(const struct verdict *v, enum gap_kind kind)
     }
 }
 
-static void unchecked_print(const struct page *p)
+static void unchecked_add(struct outcome *o)
 {
-    const struct verdict *v = p->v;
+    const struct verdict *v = o->verdict;
     const unsigned parts = parts_compared(v);
     struct list l = {0};
     parts_add(&l, v->model->nodes ? PARTS_ALL & ~parts : 0);
@@ -230,7 +199,7 @@ static void unchecked_print(const struct page *p)
     }
     char *text = list_join(&l, ", ", ", ");
     if (*text)
-        row_print(p, p->style->strong, "not checked", LABEL_COLUMNS, "%s", text);
+        row_add(o, OUTCOME_PLAIN, "not checked", "%s", text);
     free(text);
 }
 
@@ -238,14 +207,14 @@ static void unchecked_print(const struct page *p)
 
 static bool is_said_elsewhere(const struct verdict *v, const struct gap *gap)
 {
-    if (is_unchecked(v) && gap->reason == verdict_unchecked(v))
+    if (outcome_is_unchecked(v) && gap->reason == verdict_unchecked(v))
         return true;
     return gap->kind == GAP_NO_RAFT || gap->kind == GAP_PARTS || gap->kind == GAP_GUESSED || gap_name(v, gap->kind);
 }
 
-static void gaps_print(const struct page *p)
+static void other_gaps_add(struct outcome *o)
 {
-    const struct verdict *v = p->v;
+    const struct verdict *v = o->verdict;
     const struct gaps *all = &v->record.gaps;
     size_t of_kind = 0, hidden = 0;
     for (const struct gap *gap = all->item; gap < all->item + all->count; gap++) {
@@ -253,82 +222,45 @@ static void gaps_print(const struct page *p)
         if (is_said_elsewhere(v, gap))
             continue;
         if (gap->kind >= GAP_LINE_WARNING)
-            row_print(p, p->style->warn, "warning", LABEL_COLUMNS, "%s", gap->text);
+            row_add(o, OUTCOME_WARNS, "warning", "%s", gap->text);
         else if (of_kind > GAPS_SHOWN)
             hidden++;
         else
-            row_print(p, p->style->strong, "not seen", LABEL_COLUMNS, "%s", gap->text);
+            row_add(o, OUTCOME_PLAIN, "not seen", "%s", gap->text);
     }
     if (hidden)
-        row_print(p, p->style->strong, "not seen", LABEL_COLUMNS, "%zu more of these kinds", hidden);
+        row_add(o, OUTCOME_PLAIN, "not seen", "%zu more of these kinds", hidden);
 
     struct doc missing = {0};
     missing_sections(&missing, v);
     for (size_t i = 0; i < missing.rows; i++)
-        row_print(p, p->style->warn, "warning", LABEL_COLUMNS, "%s", missing.row[i].text);
+        row_add(o, OUTCOME_WARNS, "warning", "%s", missing.row[i].text);
     doc_fini(&missing);
 }
 
-static void tests_print(const struct page *p)
+static void tests_add(struct outcome *o)
 {
-    if (!test_checks_are_several(p->v->tests))
+    if (!test_checks_are_several(o->verdict->tests))
         return;
-    char *summary = tests_summary(p->v->tests);
-    row_print(p, p->style->strong, "tests", LABEL_COLUMNS, "%s", summary);
+    char *summary = tests_summary(o->verdict->tests);
+    row_add(o, OUTCOME_PLAIN, "tests", "%s", summary);
     free(summary);
-
-    struct doc table = {0};
-    tests_table(&table, p->v, TESTS_SHOWN);
-    for (size_t i = 0; i < table.rows; i++) {
-        char *visible = text_visible(table.row[i].text, strlen(table.row[i].text), 0);
-        fprintf(p->out, "  %s\n", visible);
-        free(visible);
-    }
-    doc_fini(&table);
 }
 
-/* ---- the next step ---- */
-
-static void next_print(const struct page *p)
+void outcome_init(struct outcome *o, const struct verdict *v)
 {
-    const struct verdict *v = p->v;
-    struct diagnostic d = {0};
-    char run[PATH_MAX];
-    text_shell_word(p->x->run, run, sizeof run);
-    if (*v->excerpts.doubt)
-        diagnostic_note(&d, NOTE_DETAIL, "%s", v->excerpts.doubt);
-    diagnostic_add_probes(&d, v, p->x->run, v->model->nodes);
-    if (is_unchecked(v))
-        diagnostic_add_asides(&d, v);
-    else
-        diagnostic_add_state_step(&d, v);
-    diagnostic_print_addition(&d, p->style, p->out);
-
-    d = (struct diagnostic){0};
-    diagnostic_command(&d, "see the steps", "drd log %s", run);
-    if (v->model->nodes)
-        diagnostic_command(&d, "see all checks", "drd explain -v %s", run);
-    fputc('\n', p->out);
-    diagnostic_print_addition(&d, p->style, p->out);
+    assert(v->outcome != RUN_FAILED);
+    *o = (struct outcome){.verdict = v};
+    title_add(o);
+    compared_add(o);
+    unchecked_add(o);
+    other_gaps_add(o);
+    tests_add(o);
 }
 
-bool outcome_is_short(const struct explanation *x)
+void outcome_fini(struct outcome *o)
 {
-    const struct verdict *v = x->verdict;
-    const bool has_failure = v->outcome == RUN_FAILED || v->finding || x->account->failed;
-    const bool has_own_report = v->autopsy || (v->states && v->states->is_asked);
-    return !has_failure && !has_own_report;
-}
-
-void outcome_print(const struct explanation *x, bool is_below_warning, const struct verdict_style *style, FILE *out)
-{
-    const struct page p = {x, x->verdict, style, out};
-    assert(outcome_is_short(x));
-    title_print(&p);
-    compared_print(&p);
-    unchecked_print(&p);
-    gaps_print(&p);
-    tests_print(&p);
-    if (!is_below_warning)
-        next_print(&p);
+    for (size_t i = 0; i < o->rows; i++)
+        free(o->row[i].text);
+    free(o->row);
 }

@@ -5,6 +5,7 @@
 #include "source/files.h"
 #include "store/mask.h"
 #include "syntax/code_lines.h"
+#include "store/redact.h"
 #include "util/alloc.h"
 #include "util/secret.h"
 #include "util/text.h"
@@ -52,6 +53,16 @@ struct code *code_open(struct store *s, const struct store_process *processes, s
         return c;
     code_close(c);
     return NULL;
+}
+
+bool code_can_follow(struct store *s, const struct store_process *processes, size_t count, uint32_t process)
+{
+    if (!store_has(s, STORE_STREAMS))
+        return false;
+    struct code *c = code_open(s, processes, count, process, NULL, &(struct drd_error){0});
+    const bool is_open = c != NULL;
+    code_close(c);
+    return is_open;
 }
 
 const char *code_interpreted_language(struct store *s, const struct store_process *processes, size_t count,

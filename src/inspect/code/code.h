@@ -35,6 +35,8 @@ static inline bool lines_are_equal(const struct code_line *a, const struct code_
  * code, as of Java or Python, gives DRD_EXIT_CANNOT with the reason. */
 struct code *code_open(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
                        const char *also, struct drd_error *e);
+/* Whether code_open succeeds. It fails for Java, without debug information, or if the program has been rebuilt. */
+bool code_can_follow(struct store *s, const struct store_process *processes, size_t count, uint32_t process);
 /* The language of a process whose machine code is an interpreter's; else NULL. */
 const char *code_interpreted_language(struct store *s, const struct store_process *processes, size_t count,
                                       uint32_t process);

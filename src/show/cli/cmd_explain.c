@@ -12,9 +12,9 @@
 
 #include "answer/run_end.h"
 #include "cli/cached_answer.h"
+#include "cli/here.h"
 #include "cli/proof_progress.h"
 #include "conclude/conclude.h"
-#include "conclude/reproduce.h"
 #include "conclude/states.h"
 #include "doc/fold.h"
 #include "promise/promise.h"
@@ -23,11 +23,8 @@
 #include "runner/output.h"
 #include "screen/diagnostic.h"
 #include "sections/explanation.h"
-#include "record/launch.h"
-#include "runner/typed.h"
 #include "store/derived.h"
 #include "store/fruitless.h"
-#include "store/machine.h"
 #include "store/own_probes.h"
 #include "store/passed.h"
 #include "store/redact.h"
@@ -80,25 +77,6 @@ static void print_json(const struct explanation *x, FILE *out)
     struct json_writer j;
     jw_init(&j, out);
     explanation_json(x, has_screen ? &screen : NULL, &j);
-}
-
-static bool has_directory(struct store *s)
-{
-    char directory[PATH_MAX];
-    return !store_fact(s, "directory", directory, sizeof directory) || !access(directory, X_OK);
-}
-
-/* If a test runner has built the recorded program, drd verify starts that runner. */
-static bool has_command(struct store *s)
-{
-    struct drd_error ignored = {0};
-    struct typed_command typed;
-    char program[PATH_MAX] = "", path[PATH_MAX];
-    store_fact(s, "command", program, sizeof program);
-    program[strcspn(program, " ")] = '\0';
-    const bool is_found = launch_find_program(typed_read(&typed, s) ? typed.command.word[0] : program, path, &ignored);
-    typed_fini(&typed);
-    return is_found;
 }
 
 static int verdict_exit(const struct verdict *verdict)
@@ -337,7 +315,7 @@ static void verdict_keep(struct judged *j, const struct triage_result *result, s
     triage_cache_put(cache, &key, result, count);
 }
 
-/* Such a run has no id, and its path is long. */
+/* Such a run seldom has an id, and its path is long. */
 static bool names_passing_run(const struct cmd_context *c)
 {
     return c->argc && text_starts(c->argv[0], PASSED_NAME);
@@ -348,7 +326,7 @@ static char *question_make(const struct cmd_context *c, const struct run_view *v
     char options[128];
     snprintf(options, sizeof options, "%d%d%d%d%d%d%d%d %s %d%d%d %d %zu %d%d %.20s", verbose, no_source, no_probes, no_passing,
              any_failure, ascii, c->json, c->color, lanes, own_probes_is_chosen(), term_screen(), term_utf8(),
-             term_width(), verdict_width(), has_directory(v->store), has_command(v->store),
+             term_width(), verdict_width(), here_has_directory(v->store), here_has_command(v->store),
              names_passing_run(c) ? c->argv[0] : "");
     return prove_it || known ? NULL : cached_answer_question(v, options);
 }
@@ -378,18 +356,6 @@ static void pager_wait_print(const struct verdict_style *style)
     fflush(stdout);
 }
 
-/* Returns whether the run can be replayed here. */
-static bool machine_examine(struct explanation *x, struct store *s, struct drd_error *obstacle)
-{
-    const bool has_subject = claims_cause(&x->verdict->claims) || x->account->failed || x->verdict->cause.rule_break;
-    const bool replays = has_subject && reproduce_is_possible(x->verdict, s, obstacle);
-    x->lacks_directory = replays && !has_directory(s);
-    x->lacks_command = x->lacks_directory && !has_command(s);
-    x->obstacle = obstacle->message;
-    x->never_here = !installed_drives(NULL) || !machine_runs(s, NULL);
-    return replays;
-}
-
 static void print_text(const struct cmd_context *c, struct judged *j, struct explanation x, unsigned wanted,
                        struct answer_text *a)
 {
@@ -401,7 +367,7 @@ static void print_text(const struct cmd_context *c, struct judged *j, struct exp
         style.lanes = &drawing.beside;
 
     struct drd_error obstacle = {0};
-    const bool replays = machine_examine(&x, j->v.store, &obstacle);
+    const bool replays = here_examine(&x, j->v.store, &obstacle);
     a->has_obstacle = *obstacle.message;
     x.is_short = !verbose;
     if (names_passing_run(c))

@@ -12,6 +12,7 @@
 #include "store/keep.h"
 #include "store/leftovers.h"
 #include "store/pack.h"
+#include "store/passed.h"
 #include "util/json.h"
 #include "util/text.h"
 
@@ -135,7 +136,7 @@ static int run_gc(struct cmd_context *c)
     if (good && !options.dry_run && pack_objects_sweep(&objects, NULL)) /* a run in use may need any of them: the next gc will do */
         t.deleted += objects;
     if (good && !options.dry_run)
-        t.deleted += built_sweep() + shelf_sweep();
+        t.deleted += built_sweep() + shelf_sweep() + passed_sweep();
     if (c->json) {
         say_json(run, count, &t, &sweep);
     } else {

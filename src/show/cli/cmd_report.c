@@ -10,12 +10,15 @@
 #include <unistd.h>
 
 #include "cli/cached_answer.h"
+#include "cli/here.h"
 #include "cli/output.h"
+#include "code/code.h"
 #include "conclude/conclude.h"
 #include "promise/promise.h"
 #include "promise/requests.h"
 #include "question/first_question.h"
 #include "page/html.h"
+#include "report/diff_logs.h"
 #include "store/own_probes.h"
 #include "store/passed.h"
 #include "store/redact.h"
@@ -47,6 +50,7 @@ struct side {
     struct conclusion conclusion;
     struct explanation explanation;
     struct why_answer why;
+    struct drd_error obstacle; /* why its subject does not replay here */
     char id[REFS_ID + 1];
 };
 
@@ -73,10 +77,19 @@ static bool side_judge(struct side *s, struct drd_error *e)
 /* A path may not exist where the page is read, so a file has only its base name. */
 static const char *side_name(struct side *s)
 {
-    char passed[PATH_MAX];
-    if (passed_latest(passed) && text_is(passed, s->view.path))
-        return PASSED_NAME;
     return text_base_name(refs_name(s->view.path, s->id));
+}
+
+/* The next recording replaces a kept pass, and the page must still name the same run then. That holds for the page's
+ * own run, and for the pass with which it compares a failure. */
+static void side_hold_passes(const struct side *s)
+{
+    char passing[PATH_MAX];
+    char *command = store_fact_text(s->view.store, "command");
+    passed_hold(s->view.path);
+    if (passed_find(command, s->view.path, passing))
+        passed_hold(passing);
+    free(command);
 }
 
 /* The moment of the nodes' fields. A workload's own event would give the workload's fields. */
@@ -131,6 +144,11 @@ static bool side_read(struct side *s, struct report_run *run, struct drd_error *
                                .why = &s->why,
                                .recorded = events_of(&s->view),
                                .duration = s->view.end - s->view.begin};
+    run->replays_subject = here_examine(&s->explanation, run->store, &s->obstacle);
+    run->replays = here_replays_all(&s->view);
+    run->resumes = run->replays && here_resumes(&s->view);
+    if (run->verdict->outcome != RUN_FAILED && !run->verdict->autopsy)
+        outcome_init(&run->outcome, run->verdict);
     side_ask(s, run);
 
     const struct conclusion_run whole = {
@@ -140,12 +158,29 @@ static bool side_read(struct side *s, struct report_run *run, struct drd_error *
     return true;
 }
 
+/* Opens the code of each node's program once. */
+static void followed_find(const struct run_view *v, struct report_run *run)
+{
+    struct map first = {0}; /* from a program to the element of its first process */
+    run->is_followed = xcalloc(v->count, sizeof *run->is_followed);
+    for (size_t i = 0; run->scene.rows && i < v->count; i++) {
+        const struct store_process *p = &v->process[i];
+        if (!scene_process_lanes(&run->scene, p->number))
+            continue;
+        const bool *known = map_get(&first, map_text_key(p->exe));
+        run->is_followed[i] = known ? *known : code_can_follow(v->store, v->process, v->count, p->number);
+        map_put(&first, map_text_key(p->exe), &run->is_followed[i]);
+    }
+    map_fini(&first);
+}
+
 static bool side_draw(struct side *s, struct report_run *run, size_t limit, struct drd_error *e)
 {
     if (!scene_init(&run->scene, &s->view, &run->pins, run->incidents, limit, e))
         return false;
     if (run->scene.clients.count) /* The words can now name the operations' values. */
         report_run_describe(run, &s->explanation);
+    followed_find(&s->view, run);
     return true;
 }
 
@@ -156,6 +191,8 @@ static void side_fini(struct side *s, struct report_run *run)
     page_fields_fini(&run->fields);
     pins_fini(&run->pins);
     doc_fini(&run->sections);
+    outcome_fini(&run->outcome);
+    free(run->is_followed);
     explanation_fini(&s->explanation);
     conclusion_fini(&s->conclusion);
 }
@@ -167,7 +204,9 @@ static void name_output(struct side *side, size_t sides, char out[PATH_MAX])
 {
     *out = '\0';
     for (size_t i = 0; i < sides; i++) {
-        const char *base = text_base_name(side_name(&side[i])), *dot = strrchr(base, '.');
+        char passed[PATH_MAX];
+        const bool is_passed = passed_latest(passed) && text_is(passed, side[i].view.path);
+        const char *base = is_passed ? PASSED_NAME : side_name(&side[i]), *dot = strrchr(base, '.');
         int length = dot && dot > base && !strcmp(dot, ".drd") ? (int)(dot - base) : (int)strlen(base);
         text_appendf(out, PATH_MAX, "%s%.*s", i ? "-" : "", length, base);
     }
@@ -214,17 +253,20 @@ static bool answer_write(const char *answer, const char *path, struct drd_error 
 
 /* --- two --- */
 
-/* Twins have a first step that differs. Other runs have a first event that differs, or a last common event. */
-static void parting_pin(struct pins *pins, const struct comparison *c, int side)
+static void entry_pin(void *report, const struct diverged_entry *e)
 {
-    const struct diff_event *event = c->diff.first.event[side] ?: c->diff.first.after[side];
-    struct step_at at = {0};
-    if (comparison_has_step(c))
-        at = c->twins.step[side].at;
-    else if (event)
-        at = (struct step_at){event->process, .sequence = event->sequence, .order = event->order};
-    if (at.process || at.order)
-        pins_add(pins, PIN_PARTING, &at, "the runs diverge");
+    struct report *r = report;
+    struct pin *pin = pins_add(&r->run[e->side].pins, PIN_COMPARED, &e->step, "holds the entry");
+    if (pin)
+        text_copy(e->step_name, pin->name, sizeof pin->name);
+}
+
+/* The page marks what `drd diff` marks. Runs that differ by chance have no first step. */
+static void differences_pin(struct report *r)
+{
+    diverged_each(r->comparison, entry_pin, r);
+    for (int side = 0; side < 2 && comparison_has_step(r->comparison); side++)
+        pins_add(&r->run[side].pins, PIN_PARTING, &r->comparison->twins.step[side].at, "the runs diverge");
 }
 
 static bool sides_compare(struct side side[2], struct report *r, struct comparison *both, struct drd_error *e)
@@ -239,8 +281,7 @@ static bool sides_compare(struct side side[2], struct report *r, struct comparis
     comparison_add_inputs(both, false);
     r->comparison = both;
     r->diff = both->problem ? NULL : &both->diff;
-    for (int i = 0; r->diff && i < 2; i++)
-        parting_pin(&r->run[i].pins, both, i);
+    differences_pin(r);
     return true;
 }
 
@@ -264,7 +305,8 @@ static char *sides_read(struct side *side, size_t sides, bool *is_final, struct 
     char *answer = good ? answer_make(r, e) : NULL;
 
     conclusion_cuts_note(&side->conclusion.verdict); /* The page has asked questions of its own. */
-    *is_final = answer && cached_answer_is_final(&side->conclusion.verdict, false) && !io_error_is_pending();
+    *is_final =
+        answer && cached_answer_is_final(&side->conclusion.verdict, *side->obstacle.message) && !io_error_is_pending();
     comparison_fini(&both);
     for (size_t i = 0; i < sides; i++)
         side_fini(&side[i], &r->run[i]);
@@ -275,8 +317,9 @@ static char *sides_read(struct side *side, size_t sides, bool *is_final, struct 
 /* NULL: the page is not cached. Such an answer would depend on the file of a second run. */
 static char *question_make(struct side *side, size_t sides)
 {
-    char *text = xasprintf("report %" PRIu64 " %d%d%d %s", options.max_size, options.no_source, own_probes_is_chosen(),
-                           term_utf8(), side_name(side));
+    char *text = xasprintf("report %" PRIu64 " %d%d%d%d%d %s", options.max_size, options.no_source,
+                           own_probes_is_chosen(), term_utf8(), here_has_directory(side->view.store),
+                           here_has_command(side->view.store), side_name(side));
     char *question = sides == 1 ? cached_answer_question(&side->view, text) : NULL;
     free(text);
     return question;
@@ -316,6 +359,9 @@ static int run_report(struct cmd_context *c)
                 error_set(&c->error, DRD_EXIT_USAGE, "--max-size expects at most 16M");
     for (size_t i = 0; good && i < sides; i++)
         good = run_view_open(&side[i].view, c->argc ? c->argv[i] : NULL, &c->error);
+
+    for (size_t i = 0; good && i < sides; i++)
+        side_hold_passes(&side[i]);
 
     char path[PATH_MAX];
     if (good && !options.output)

@@ -1,10 +1,8 @@
 /* The scenes as JSON. Only the page's own script reads it; web/run.js describes it. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "page/html.h"
-#include "store/redact.h"
 #include "util/alloc.h"
 #include "util/secret.h"
 #include "util/text.h"
@@ -20,17 +18,24 @@ static const char *const group_names[SCENE_GROUPS] = {
 static const char *const pin_role_names[PIN_ROLES] = {
     [PIN_DETAIL] = "detail",       [PIN_NAMED] = "named", [PIN_MISSED] = "missed",
     [PIN_FAILURE] = "failure",     [PIN_STOP] = "stop",   [PIN_IMPOSSIBLE] = "impossible",
-    [PIN_VIOLATION] = "violation", [PIN_CAUSE] = "cause", [PIN_PARTING] = "parting",
+    [PIN_VIOLATION] = "violation", [PIN_CAUSE] = "cause", [PIN_COMPARED] = "compared",
+    [PIN_PARTING] = "parting",
 };
 
-void data_put_text(struct json_writer *j, const char *key, const char *text)
+static void put_clean(void *json, const char *text)
 {
     char clean[CLEAN_TEXT];
     char *masked = xstrdup(text);
     secret_hide(masked, strlen(masked)); /* The output's own filter cannot read packed data. */
     html_clean(masked, clean, sizeof clean);
     free(masked);
-    jw_put_string(j, key, clean);
+    jw_string(json, clean);
+}
+
+void data_put_text(struct json_writer *j, const char *key, const char *text)
+{
+    jw_key(j, key);
+    put_clean(j, text);
 }
 
 static void put_flag(struct json_writer *j, const char *key, bool is_set)
@@ -65,11 +70,19 @@ static void put_message(const struct scene_message *m, const struct store_proces
         event_name(p, m->sequence, name, sizeof name);
         data_put_text(j, "event", name);
     }
+    if (m->content.type) {
+        data_put_text(j, "type", step_message_type(&m->content));
+        data_put_text(j, "peerName", m->peer_name);
+        jw_put_array(j, "lines");
+        step_message_lines(&m->content, m->entries, put_clean, j);
+        jw_end(j);
+    }
     jw_end(j);
 }
 
-static void put_row(const struct scene *s, const struct scene_row *row, struct json_writer *j)
+static void put_row(const struct report_run *run, const struct scene_row *row, struct json_writer *j)
 {
+    const struct scene *s = &run->scene;
     const struct store_process *p = run_view_process(s->run, row->at.process);
     char name[STEP_NAME_SIZE];
     jw_object(j);
@@ -85,6 +98,7 @@ static void put_row(const struct scene *s, const struct scene_row *row, struct j
     jw_put_string(j, "group", group_names[row->group]);
     data_put_text(j, "text", row->text);
     put_flag(j, "step", row->is_step);
+    put_flag(j, "followed", row->is_step && p && run->is_followed[p - s->run->process]);
     put_flag(j, "landmark", row->is_landmark);
     put_flag(j, "injected", !row->at.process);
     jw_put_array(j, "messages");
@@ -126,12 +140,8 @@ static void put_change(const struct scene_log *log, const struct scene_change *c
     jw_put_int(j, "lane", c->lane);
     jw_put_uint(j, "index", c->index);
     if (c->cell.entry != SCENE_NO_ENTRY) {
-        const struct raft_entry *entry = &log->entry[c->cell.entry];
-        char digest[TEXT_MAX] = "";
-        if (entry->digest)
-            snprintf(digest, sizeof digest, "#%08" PRIx64, entry->digest >> 32);
-        jw_put_uint(j, "term", entry->term);
-        data_put_text(j, "text", *scene_entry_text(entry) ? scene_entry_text(entry) : digest);
+        jw_put_uint(j, "term", log->entry[c->cell.entry].entry.term);
+        data_put_text(j, "text", log->entry[c->cell.entry].text);
     }
     put_flag(j, "committed", c->cell.is_committed);
     put_flag(j, "applied", c->cell.is_applied);
@@ -167,6 +177,8 @@ static void put_pins(const struct pins *all, struct json_writer *j)
         data_put_text(j, "name", pin->name);
         jw_put_uint(j, "serial", pin->serial);
         jw_put_string(j, "role", pin_role_names[pin->role]);
+        if (pin_tag(all->verdict, pin->role))
+            jw_put_string(j, "tag", pin_tag(all->verdict, pin->role));
         jw_put_uint(j, "number", pin->number);
         jw_end(j);
     }
@@ -178,11 +190,11 @@ static void put_run(const struct report_run *run, struct json_writer *j)
     const struct scene *s = &run->scene;
     jw_object(j);
     data_put_text(j, "name", run->name);
-    put_flag(j, "replays", store_has(run->store, STORE_STREAMS));
+    put_flag(j, "resumes", run->resumes);
     put_lanes(s, j);
     jw_put_array(j, "rows");
     for (size_t i = 0; i < s->rows; i++)
-        put_row(s, &s->row[i], j);
+        put_row(run, &s->row[i], j);
     jw_end(j);
     jw_put_array(j, "states");
     for (size_t i = 0; i < s->states; i++)

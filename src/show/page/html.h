@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 
+#include "answer/outcome.h"
 #include "doc/escape.h"
 #include "failure/workload.h"
 #include "page/fields.h"
@@ -29,6 +30,13 @@ struct report_run {
     struct scene scene;
     struct diagnostic screen; /* without `has_screen`, only its title */
     bool has_screen;
+    struct outcome outcome; /* without rows if the run has failed, or is an autopsy */
+
+    /* The commands that work on this machine. */
+    bool replays_subject;  /* those of the first screen */
+    bool replays, resumes; /* drd replay and drd whatif */
+    bool *is_followed;     /* drd why; as run_view.process */
+
     struct doc sections;               /* owned */
     const struct incidents *incidents; /* NULL: they were not read */
     const struct workload_log *workload;
@@ -62,7 +70,8 @@ void data_put_diff(const struct report *r, struct json_writer *j);
 void data_put_timeline(const struct report_run *run, struct json_writer *j);
 void data_put_text(struct json_writer *j, const char *key, const char *text); /* cleaned */
 
-const struct diagnostic_note *report_harm(const struct report_run *run); /* the subject's second line; may be NULL */
+/* The subject's second line; may be NULL. Two runs have no room for it. */
+const struct diagnostic_note *report_harm(const struct report *r, size_t run);
 /* The parts of the page that are markup. A part that has nothing to show writes nothing, and its section is left out.
  */
 void report_causes(const struct report *r, size_t run,

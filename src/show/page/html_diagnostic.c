@@ -4,7 +4,6 @@
 #include "doc/draw.h"
 #include "page/html.h"
 #include "screen/diagnostic.h"
-#include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -21,22 +20,22 @@ static void put_place(const struct diagnostic_place *p, FILE *out)
     fputs("</div>\n", out);
 }
 
-const struct diagnostic_note *report_harm(const struct report_run *run)
+const struct diagnostic_note *report_harm(const struct report *r, size_t run)
 {
-    const struct diagnostic *d = &run->screen;
-    return run->has_screen && d->notes && d->note->kind == NOTE_HARM ? d->note : NULL;
+    const struct diagnostic *d = &r->run[run].screen;
+    return r->runs == 1 && d->notes && d->note->kind == NOTE_HARM ? d->note : NULL;
 }
 
-static void put_notes(const struct report_run *run, FILE *out)
+static void put_notes(const struct report *r, size_t run, FILE *out)
 {
-    const struct diagnostic *d = &run->screen;
+    const struct diagnostic *d = &r->run[run].screen;
     if (!d->notes)
         return;
 
     fputs("<ul class=\"outcome\">\n", out);
     for (const struct diagnostic_note *note = d->note; note < d->note + d->notes; note++) {
         const char *prefix = diagnostic_prefix(d, note->kind);
-        if (note == report_harm(run))
+        if (note == report_harm(r, run))
             continue;
         fputs("<li>", out);
         if (*prefix)
@@ -112,6 +111,23 @@ static void put_replay(const struct report_run *run, FILE *out)
     free(command);
 }
 
+/* What was checked. Without a first screen, the first row is the page's title. */
+static void put_outcome(const struct report_run *run, FILE *out)
+{
+    const struct outcome *o = &run->outcome;
+    const size_t first = run->has_screen ? 0 : 1;
+    if (o->rows <= first)
+        return;
+
+    fputs("<ul class=\"outcome checked\">\n", out);
+    for (const struct outcome_row *row = o->row + first; row < o->row + o->rows; row++) {
+        fprintf(out, "<li><strong>%s:</strong> ", row->label);
+        html_prose(row->text, out);
+        fputs("</li>\n", out);
+    }
+    fputs("</ul>\n", out);
+}
+
 /* The page has a larger table of the logs than the diagnostic. */
 void report_evidence(const struct report *r, size_t run, FILE *out)
 {
@@ -120,12 +136,13 @@ void report_evidence(const struct report *r, size_t run, FILE *out)
     if (one->has_screen) {
         for (size_t i = 0; i < d->places; i++)
             put_place(&d->place[i], out);
-        put_notes(one, out);
+        put_notes(r, run, out);
         for (size_t i = 0; i < d->commands; i++)
             put_command(d->command[i].label, d->command[i].text, out);
         put_facts(r, run, out);
-    } else if (!one->verdict->autopsy && !redact_is(one->scene.run->store)) {
-        put_replay(one, out);
     }
+    put_outcome(one, out);
+    if (!one->has_screen && one->replays)
+        put_replay(one, out);
     report_badges(r, run, out);
 }

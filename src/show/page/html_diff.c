@@ -1,9 +1,14 @@
 /* How two runs differ, in words. */
+#include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "page/html.h"
+#include "raft/lookalike.h"
 #include "report/diff_logs.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 /* Frees the text, and accepts NULL. */
 static void put_sentence(char *text, FILE *out)
@@ -60,15 +65,50 @@ static const char *title_of(const struct comparison *c)
     return comparison_differs(c) ? "The runs diverged" : "No difference that matters was found between the runs";
 }
 
+struct entry_list {
+    const struct report *report;
+    FILE *out;
+    size_t count;
+};
+
+static void put_entry(void *context, const struct diverged_entry *e)
+{
+    struct entry_list *list = context;
+    char words[LOOKALIKE_WORDS];
+    html_printf(list->out, "%s%c has %s (term %" PRIu64 ") from ", list->count++ ? "; " : " ", 'A' + e->side,
+                lookalike_words(e->variant, words, sizeof words), e->variant->term);
+    report_event_link(list->report, (size_t)e->side, e->step_name, list->out);
+}
+
+/* The table with which `drd diff` begins, as one sentence. */
+static void put_diverged(const struct report *r, FILE *out)
+{
+    char *text = diverged_text(r->comparison);
+    assert(text && text_ends(text, ":")); /* No table follows here. */
+    fputs("<p>", out);
+    html_printf(out, "%.*s.", (int)strlen(text) - 1, text);
+    diverged_each(r->comparison, put_entry, &(struct entry_list){r, .out = out});
+    fputs("</p>\n", out);
+    free(text);
+}
+
+/* Whether the top of the page has something more telling than the set-up of the runs. */
+static bool has_point(const struct comparison *c)
+{
+    return diverged_in_any_run(c) || comparison_has_step(c);
+}
+
 void report_apart(const struct report *r, FILE *out)
 {
     const struct comparison *c = r->comparison;
     if (!c)
         return;
     fprintf(out, "<h1>%s</h1>\n", title_of(c));
+    if (diverged_in_any_run(c))
+        put_diverged(r, out);
     for (int side = 0; side < 2 && comparison_has_step(c); side++)
         put_step(r, side, out);
-    if (!comparison_has_step(c))
+    if (!has_point(c))
         put_sentence(comparison_setup_text(c), out);
 }
 
@@ -101,7 +141,7 @@ void report_differences(const struct report *r, FILE *out)
     for (int side = 0; side < 2; side++)
         put_sentence(comparison_end_text(c, side), out);
     put_logs(c, out);
-    if (comparison_has_step(c))
+    if (has_point(c))
         put_sentence(comparison_setup_text(c), out);
     put_sentence(comparison_commit_text(c), out);
     for (int side = 0; side < 2; side++)

@@ -32,8 +32,8 @@ static void cell_words(const struct scene *s, const struct scene_change *c, FILE
 {
     if (!c->order || c->cell.entry == SCENE_NO_ENTRY)
         return;
-    const struct raft_entry *e = &s->log.entry[c->cell.entry];
-    html_printf(out, "%s%" PRIu64 " %s", c->cell.is_inferred ? "~" : "", e->term, *scene_entry_text(e) ? scene_entry_text(e) : "entry");
+    const struct scene_entry *e = &s->log.entry[c->cell.entry];
+    html_printf(out, "%s%" PRIu64 " %s", c->cell.is_inferred ? "~" : "", e->entry.term, *e->text ? e->text : "entry");
     if (c->cell.is_applied || c->cell.is_committed)
         fputs(c->cell.is_applied ? " (applied)" : " (committed)", out);
 }

@@ -30,8 +30,7 @@ void report_run_describe(struct report_run *run, const struct explanation *x)
     struct explanation named = *x;
     named.verdict = &v;
     named.run = run->name;
-    /* The page may be read on a machine that has the programs, even if this machine does not. */
-    run->has_screen = diagnostic_make(&run->screen, &named, !x->is_redacted);
+    run->has_screen = diagnostic_make(&run->screen, &named, run->replays_subject);
     named.omits_break = verdict_is_about_rule(&v);
     doc_fini(&run->sections);
     run->sections = explanation_document(&named, NULL);

@@ -1,11 +1,12 @@
 /* The verdict at the top of the page, and the chain. They are markup, and can be read without JavaScript. */
+#include <assert.h>
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "account/account.h"
 #include "cause/cause.h"
-#include "cause/library.h"
 #include "describe/beside.h"
 #include "doc/draw.h"
 #include "fingerprint/fingerprint.h"
@@ -59,34 +60,28 @@ static void put_linked(const struct report *r, size_t run, const struct sentence
     }
 }
 
-/* A broken rule is only a warning, unless faults were injected to find it. */
-static bool is_failed(const struct verdict *v)
-{
-    if (v->claims.failure == CLAIM_RULE)
-        return verdict_rule_fails(v);
-    if (v->claims.failure == CLAIM_VIOLATION)
-        return v->status == VERDICT_VIOLATED;
-    return v->claims.failure != CLAIM_NONE || account_has_failed(v->account);
-}
+/* The top of a run's page, which says what the terminal says. */
+struct banner {
+    const char *tone; /* a class of web/panes.css */
+    const char *badge, *title;
+};
 
-static const char *badge_of(const struct verdict *v)
+static struct banner banner_of(const struct report_run *run)
 {
-    if (is_failed(v))
-        return describer_of(v->claims.failure)->badge ?: "Failed";
+    const struct verdict *v = run->verdict;
+    const char *title = run->screen.title;
+    if (v->outcome == RUN_FAILED || (v->autopsy && v->claims.failure != CLAIM_NONE))
+        return (struct banner){"bad", describer_of(v->claims.failure)->badge ?: "Failed", title};
     if (v->autopsy)
-        return "No problem";
+        return (struct banner){"good", "No problem", title};
     if (v->finding)
-        return "Possible violation";
-    if (verdict_passed_without_raft(v))
-        return "Passed";
-    return v->status == VERDICT_NONE ? "No violation" : "Unknown";
-}
+        return (struct banner){"warn", "Possible violation", title};
+    if (run->has_screen)
+        return (struct banner){"warn", outcome_is_unchecked(v) ? "Unchecked" : "Warning", title};
 
-static const char *verdict_class(const struct verdict *v)
-{
-    if (is_failed(v))
-        return "bad";
-    return v->status == VERDICT_NONE ? "good" : "warn";
+    assert(run->outcome.rows);
+    const struct outcome_row *first = run->outcome.row;
+    return (struct banner){first->tone == OUTCOME_WARNS ? "warn" : "good", first->label, first->text};
 }
 
 void report_title(const struct report *r, FILE *out)
@@ -94,7 +89,7 @@ void report_title(const struct report *r, FILE *out)
     for (size_t i = 0; i < r->runs; i++) {
         fputs(i ? " | " : "", out);
         html_printf(out, "%s: ", r->run[i].name);
-        html_put(out, r->run[i].screen.title);
+        html_put(out, banner_of(&r->run[i]).title);
     }
 }
 
@@ -121,12 +116,13 @@ void report_badges(const struct report *r, size_t run, FILE *out)
 void report_subject(const struct report *r, size_t run, FILE *out)
 {
     const struct report_run *one = &r->run[run];
-    const struct diagnostic_note *harm = report_harm(one);
-    fprintf(out, "<div class=\"subject %s\"><span class=\"badge status\">", verdict_class(one->verdict));
+    const struct diagnostic_note *harm = report_harm(r, run);
+    const struct banner banner = banner_of(one);
+    fprintf(out, "<div class=\"subject %s\"><span class=\"badge status\">", banner.tone);
     if (r->runs > 1)
         html_printf(out, "%c, %s: ", run ? 'B' : 'A', one->name);
-    fprintf(out, "%s</span>\n%s", badge_of(one->verdict), r->runs > 1 ? "<h2>" : "<h1>");
-    html_put(out, one->screen.title);
+    fprintf(out, "%c%s</span>\n%s", toupper(*banner.badge), banner.badge + 1, r->runs > 1 ? "<h2>" : "<h1>");
+    html_put(out, banner.title);
     fputs(r->runs > 1 ? "</h2>\n" : "</h1>\n", out);
     if (harm) {
         fputs("<p>", out);
@@ -150,12 +146,12 @@ static bool shows_violation(const struct verdict *v, const struct raft_witness *
     return false;
 }
 
-static const char *step_class(const struct verdict *v, const struct chain_step *step)
+static enum pin_role step_role(const struct verdict *v, const struct chain_step *step)
 {
     const struct raft_break *b = v->cause.rule_break;
     if (b && b->at.process == step->at.process && b->at.sequence == step->at.sequence && b->at.part == step->at.part)
-        return "cause";
-    return shows_violation(v, &step->at) ? "violation" : "";
+        return PIN_CAUSE;
+    return shows_violation(v, &step->at) ? PIN_VIOLATION : PIN_NAMED;
 }
 
 /* Who, and what it did: "s0, leader of term 14, ..." names its node, "becomes candidate" does not. */
@@ -180,18 +176,21 @@ static void put_time(const struct report_run *r, const struct raft_witness *at, 
 
 void report_chain(const struct report *r, size_t run, FILE *out)
 {
+    static const char *const classes[PIN_ROLES] = {[PIN_NAMED] = "", [PIN_VIOLATION] = "violation", [PIN_CAUSE] = "cause"};
     const struct verdict *v = pins_violation(r->run[run].verdict) ?: r->run[run].verdict;
     if (v->autopsy)
         return;
     fputs(v->cause.steps ? "<ol class=\"chain\">\n" : "", out);
     for (size_t i = 0; i < v->cause.steps; i++) {
         const struct chain_step *step = &v->cause.step[i];
-        const char *class = step_class(v, step);
+        const enum pin_role role = step_role(v, step);
+        const char *tag = pin_tag(r->run[run].verdict, role);
         fprintf(out, "<li class=\"step %s\"><span class=\"number\" aria-hidden=\"true\">%zu</span><div>",
-                class, i + 1);
+                classes[role], i + 1);
         report_link(r, run, &step->at, out);
         put_time(&r->run[run], &step->at, out);
-        fputs(*class == 'c' ? "<span class=\"tag\">cause</span>" : *class ? "<span class=\"tag\">violation</span>" : "", out);
+        if (tag)
+            html_put_between(out, "<span class=\"tag\">", tag, "</span>");
         put_step(r, run, step, out);
         fputs("</div></li>\n", out);
     }

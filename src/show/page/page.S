@@ -19,6 +19,7 @@ report_page_js:
     .incbin "page/web/nodes.js"
     .incbin "page/web/answer.js"
     .incbin "page/web/panes.js"
+    .incbin "page/web/pairing.js"
     .incbin "page/web/app.js"
 report_page_js_end:
     .byte 0

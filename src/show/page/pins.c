@@ -1,5 +1,6 @@
 #include "page/pins.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "account/account.h"
@@ -10,6 +11,7 @@
 #include "history/operation_words.h"
 #include "promise/promise.h"
 #include "promise/requests.h"
+#include "raft/grade.h"
 #include "steps/step_index.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -209,6 +211,26 @@ void pins_fini(struct pins *all)
     for (size_t i = 0; i < all->count; i++)
         free(all->item[i].text);
     free(all->item);
+}
+
+const char *pin_tag(const struct verdict *v, enum pin_role role)
+{
+    const struct verdict *own = pins_violation(v) ?: v;
+    const struct raft_break *cause = own->cause.rule_break;
+    switch (role) {
+    case PIN_MISSED: return "missed";
+    case PIN_FAILURE: return "failure";
+    case PIN_IMPOSSIBLE: return "impossible";
+    case PIN_COMPARED: return "compared entry";
+    case PIN_PARTING: return "first difference";
+    case PIN_VIOLATION:
+        assert(own->finding);
+        return raft_finding_grade(own->model, own->finding) == GRADE_SEEN ? "violation" : "possible violation";
+    case PIN_CAUSE:
+        assert(cause);
+        return raft_break_grade(own->model, cause) == GRADE_SEEN ? "cause" : "possible cause";
+    default: return NULL;
+    }
 }
 
 const struct pin *pins_subject(const struct pins *all)

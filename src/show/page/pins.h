@@ -18,7 +18,8 @@ enum pin_role {
     PIN_IMPOSSIBLE, /* an operation that no order explains */
     PIN_VIOLATION,
     PIN_CAUSE,
-    PIN_PARTING, /* the first difference from the other run */
+    PIN_COMPARED, /* an entry at the index at which one of two runs diverged */
+    PIN_PARTING,  /* the first step in which twins differ */
     PIN_ROLES
 };
 
@@ -52,6 +53,8 @@ struct pin *pins_add(struct pins *all, enum pin_role role, const struct step_at 
 struct pin *pins_add_named(struct pins *all, enum pin_role role, const char *name, const char *text);
 /* The violation that is the subject; in a test with several clusters it may not be `v`. NULL: there is none. */
 const struct verdict *pins_violation(const struct verdict *v);
+/* The word with which the page marks a role. It has the finding's grade. NULL: the role has no mark. */
+const char *pin_tag(const struct verdict *v, enum pin_role role);
 /* The page opens at the last pin with the highest role. NULL: there is none. */
 const struct pin *pins_subject(const struct pins *all);
 

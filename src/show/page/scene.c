@@ -79,10 +79,28 @@ static void exit_states_add(struct scene *s, const struct scene_row *row)
 
 /* ---- messages ---- */
 
-static void receipt_add(struct scene *s, struct scene_row *row, const struct raft_step *step)
+/* A step has only the number of a message's entries. */
+static void entries_keep(struct scene *s, const struct raft_observation *seen)
+{
+    struct step_entries *entries = step_entries_of(seen->fact->message);
+    if (entries)
+        map_put(&s->carried, seen->model->facts, entries);
+}
+
+static struct scene_message *message_add(struct scene *s, struct scene_row *row, const struct raft_step *step,
+                                         const struct step_message *content)
 {
     struct scene_message *m = &row->message[row->messages++];
-    m->peer = scene_node_lane(s, step_peer_node(&s->names, step, &step->received));
+    *m = (struct scene_message){scene_node_lane(s, step_peer_node(&s->names, step, content)), row->serial,
+                                .is_sent = content != &step->received, .content = *content};
+    text_copy(step_peer_name(&s->names, step, content), m->peer_name, sizeof m->peer_name);
+    m->entries = map_remove(&s->carried, content->at.order);
+    return m;
+}
+
+static void receipt_add(struct scene *s, struct scene_row *row, const struct raft_step *step)
+{
+    struct scene_message *m = message_add(s, row, step, &step->received);
     if (step->sender < 0)
         return;
 
@@ -97,13 +115,11 @@ static void receipt_add(struct scene *s, struct scene_row *row, const struct raf
 
 static void messages_add(struct scene *s, struct scene_row *row, const struct raft_step *step)
 {
-    row->message = xcalloc(step->sents + 1, sizeof *row->message);
+    row->message = xcalloc(step->sents + (step->received.type != RAFT_NONE), sizeof *row->message);
     if (step->received.type)
         receipt_add(s, row, step);
     for (const struct step_message *sent = step->sent; sent < step->sent + step->sents; sent++) {
-        struct scene_message *m = &row->message[row->messages++];
-        *m = (struct scene_message){scene_node_lane(s, step_peer_node(&s->names, step, sent)), row->serial,
-                                    .is_sent = true};
+        struct scene_message *m = message_add(s, row, step, sent);
         if (s->lane[row->lane].sends_bytes && m->peer != SCENE_TEST)
             m->sequence = sent->at.sequence;
         if (sent->id && sent->type != RAFT_CLIENT_RESULT) {
@@ -238,6 +254,8 @@ static void fact_see(void *context, const struct raft_observation *seen, const s
         return;
     if (f->kind == RAFT_FACT_SENT && f->message->type < RAFT_CLIENT_REQUEST)
         s->lane[lane].sends_bytes = !fact_is_probed(f) && !text_is(f->protocol, "mark");
+    if (owner)
+        entries_keep(s, seen);
     scene_pins_see_fact(s, seen, owner);
     scene_log_see(s, seen, lane, step);
     scene_clients_see(s, seen, lane, step);
@@ -285,6 +303,7 @@ void scene_fini(struct scene *s)
     map_fini(&s->pinned_events);
     map_fini(&s->pinned_steps);
     map_fini(&s->flying);
+    map_free(&s->carried);
 }
 
 const struct scene_row *scene_step_row(const struct scene *s, uint64_t order)

@@ -8,6 +8,7 @@
 #include "incident/incident.h"
 #include "page/pins.h"
 #include "views/log_story.h"
+#include "views/step_fields.h"
 
 #define SCENE_LANES 24
 #define SCENE_TEST (-1) /* the lane of the test, the clients and DRD itself */
@@ -16,6 +17,7 @@
 #define SCENE_INDEXES 400    /* of the logs */
 #define SCENE_CHANGES 100000 /* of their cells */
 #define SCENE_NO_ENTRY (-1)
+#define SCENE_ENTRY_TEXT 96
 
 /* What people filter by. */
 enum scene_group {
@@ -53,6 +55,9 @@ struct scene_message {
     uint64_t took;     /* ns, of a receipt */
     uint64_t sequence; /* of the system call that sent it; 0: only a mark or a probe showed it */
     bool is_sent;
+    struct step_message content;  /* Its type is RAFT_NONE in a client's row. */
+    struct step_entries *entries; /* owned; may be NULL */
+    char peer_name[RAFT_NODE_NAME];
 };
 
 /* A client's operation on the timeline. */
@@ -95,12 +100,18 @@ struct scene_change {
     struct scene_cell cell;
 };
 
+struct scene_entry {
+    struct raft_entry entry;     /* without `members` */
+    char text[SCENE_ENTRY_TEXT]; /* Different entries of one term have different texts, if DRD knows their content. */
+    bool has_members;            /* The text lists them. */
+};
+
 struct scene_log {
     uint64_t first, last; /* the indexes that it follows */
     uint64_t divergent;   /* the index of the violation; 0: none */
     struct scene_change *change;
     size_t changes;
-    struct raft_entry *entry; /* without `members` */
+    struct scene_entry *entry;
     size_t entries;
 
     /* For the pass. */
@@ -149,7 +160,8 @@ struct scene {
     /* For the pass. */
     bool has_history;                       /* from clients or a checker */
     struct map pinned_events, pinned_steps; /* sets */
-    struct map flying;                      /* struct scene_message, by the order of its sending */
+    struct map carried; /* struct step_entries, by the order of their message, until its step is finished */
+    struct map flying;  /* struct scene_message, by the order of its sending */
 };
 
 /* `incidents` may be NULL. `limit` is a number of rows. False: the run is damaged. */
@@ -180,7 +192,6 @@ const struct operation *scene_pins_see_row(struct scene *s, struct scene_row *ro
 /* scene_log.c and scene_clients.c. `step` is the order of the fact's step. */
 void scene_log_init(struct scene *s);
 void scene_log_see(struct scene *s, const struct raft_observation *seen, int lane, uint64_t step);
-const char *scene_entry_text(const struct raft_entry *entry); /* may be "" */
 void scene_clients_see(struct scene *s, const struct raft_observation *seen, int lane, uint64_t step);
 /* The two operations that contradict each other, or NULL. */
 const struct client_conflict *scene_conflict(const struct scene *s);

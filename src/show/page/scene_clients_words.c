@@ -29,7 +29,8 @@ static const char *command_text(const struct scene *s, uint64_t index)
 {
     const char *text = "";
     size_t found = 0;
-    for (const struct raft_entry *e = s->log.entry; e < s->log.entry + s->log.entries; e++) {
+    for (size_t i = 0; i < s->log.entries; i++) {
+        const struct raft_entry *e = &s->log.entry[i].entry;
         if (e->index == index && !found++)
             text = e->text;
     }

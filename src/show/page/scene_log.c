@@ -10,14 +10,21 @@
 #include "raft/lookalike.h"
 #include "raft/parts.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
-#define TEXT_BEFORE_DIGEST 32
 #define ROWS_BEFORE 100
 #define INDEXES_COMPARED 4000000u
 
 static struct raft_node *node_of(struct raft_model *m, const struct scene_lane *lane)
 {
     return lane->node >= 0 && (size_t)lane->node < m->nodes ? &m->node[lane->node] : NULL;
+}
+
+/* NULL: the model knows no entry there. */
+static const struct raft_slot *slot_of(struct raft_node *n, uint64_t index)
+{
+    const struct raft_slot *slot = index <= n->last && index > n->base ? raft_node_slot(n, index) : NULL;
+    return slot && slot->variant ? slot : NULL;
 }
 
 /* --- which rows --- */
@@ -27,8 +34,8 @@ static bool differs_at(const struct scene *s, uint64_t index)
     const struct raft_slot *first = NULL;
     for (size_t i = 0; i < s->lanes; i++) {
         struct raft_node *n = node_of((struct raft_model *)s->verdict->model, &s->lane[i]);
-        const struct raft_slot *slot = n && index > n->base && index <= n->last ? raft_node_slot(n, index) : NULL;
-        if (!slot || !slot->variant)
+        const struct raft_slot *slot = n ? slot_of(n, index) : NULL;
+        if (!slot)
             continue;
         if (first && raft_entries_differ(first->variant, &first->witness, slot->variant, &slot->witness))
             return true;
@@ -81,31 +88,62 @@ void scene_log_init(struct scene *s)
 
 /* --- what changed --- */
 
-/* Returns the entry's number. The model may learn an entry's content after its term, so the copy is renewed. */
+static void entry_text_write(const struct raft_variant *v, char out[SCENE_ENTRY_TEXT])
+{
+    char text[LOOKALIKE_TEXT] = "members";
+    if (v->type == 'n') {
+        text_copy("no-op", out, SCENE_ENTRY_TEXT);
+        return;
+    }
+    if (v->type != 'm')
+        lookalike_text(v, text);
+
+    const bool needs_digest = v->type == 'm' || !*text || v->shows_digest;
+    text_copy(text, out, SCENE_ENTRY_TEXT);
+    if (needs_digest && v->digest)
+        text_appendf(out, SCENE_ENTRY_TEXT, "%s#%08" PRIx32, *text ? " " : "", (uint32_t)(v->digest >> 32));
+}
+
+/* Returns the entry's number. The model may learn an entry's content after its term, so the text is renewed. */
 static int entry_keep(struct scene_log *log, const struct raft_variant *v)
 {
     const uint64_t key = map_pair_key((uintptr_t)v, map_pair_key(v->index, v->term));
     uintptr_t known = (uintptr_t)map_get(&log->numbers, key);
     if (!known) {
-        *ARRAY_ADD(log->entry, log->entries) = (struct raft_entry){.index = v->index, .term = v->term};
+        *ARRAY_ADD(log->entry, log->entries) = (struct scene_entry){.entry = {.index = v->index, .term = v->term}};
         known = log->entries;
         map_put(&log->numbers, key, (void *)known);
     }
 
-    struct raft_entry *entry = &log->entry[known - 1];
-    entry->digest = v->digest;
-    entry->type = v->type;
-    lookalike_text(v, entry->text);
-    if (v->shows_digest) /* The page has only this text for the entry. */
-        snprintf(entry->text + strnlen(entry->text, TEXT_BEFORE_DIGEST), sizeof entry->text - TEXT_BEFORE_DIGEST,
-                 "%s #%08" PRIx32, strlen(entry->text) > TEXT_BEFORE_DIGEST ? "..." : "", (uint32_t)(v->digest >> 32));
+    struct scene_entry *kept = &log->entry[known - 1];
+    kept->entry.digest = v->digest;
+    kept->entry.type = v->type;
+    lookalike_text(v, kept->entry.text);
+    if (!kept->has_members)
+        entry_text_write(v, kept->text);
     return (int)known - 1;
+}
+
+/* The model's entries do not have their members. */
+static void members_see(struct scene *s, struct raft_node *n, int lane, const struct raft_fact *f)
+{
+    const struct raft_slot *slot = slot_of(n, f->index);
+    if (!slot || slot->variant->type != 'm')
+        return;
+
+    char members[STEP_TEXT_SIZE];
+    const int number = entry_keep(&s->log, slot->variant);
+    struct scene_entry *entry = &s->log.entry[number];
+    text_copy("members ", entry->text, sizeof entry->text);
+    text_appendf(entry->text, sizeof entry->text, "%s",
+                 step_members_text(&s->names, s->lane[lane].node, f->text, members));
+    entry->has_members = true;
 }
 
 static struct scene_cell cell_read(struct scene_log *log, struct raft_cluster *c, struct raft_node *n, uint64_t index)
 {
-    const struct raft_slot *slot = index <= n->last && index > n->base ? raft_node_slot(n, index) : NULL;
-    if (!slot || !slot->variant)
+    const struct raft_slot *slot = slot_of(n, index);
+    if (!slot)
         return (struct scene_cell){.entry = SCENE_NO_ENTRY};
 
     /* A new entry changes the text of those that look like it. */
@@ -181,13 +219,6 @@ void scene_log_see(struct scene *s, const struct raft_observation *seen, int lan
     struct raft_node *n = &seen->model->node[seen->node];
     if (s->log.last && touches(&s->log, &s->lane[lane], n, seen->fact))
         changes_add(&s->log, lane, &seen->model->cluster[n->cluster], n, step);
-}
-
-const char *scene_entry_text(const struct raft_entry *entry)
-{
-    switch (entry->type) {
-    case 'm': return "members";
-    case 'n': return "no-op";
-    default: return entry->text;
-    }
+    if (seen->fact->kind == RAFT_FACT_CONFIGURATION && overlaps(&s->log, seen->fact->index, seen->fact->index))
+        members_see(s, n, lane, seen->fact);
 }

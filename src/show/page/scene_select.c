@@ -17,6 +17,7 @@ void scene_row_fini(struct scene *s, struct scene_row *row)
     for (size_t i = 0; i < row->messages; i++) {
         if (row->message[i].order && !row->message[i].other)
             map_remove(&s->flying, row->message[i].order);
+        free(row->message[i].entries);
     }
     free(row->message);
     free(row->text);

@@ -71,12 +71,18 @@ static bool is_inferred(enum holding holding)
     return holding == HOLDING_INFERRED || holding == HOLDING_COMMIT_INFERRED;
 }
 
+static bool entry_step_find(const struct selection *s, const struct watched_entry *e, struct step_at *step,
+                            char name[STEP_NAME_SIZE])
+{
+    if (!e->first.process || !step_index_find(s->run->events.step_index, &e->first, step))
+        return false;
+    step_name(&s->run->names, e->first.node, step, name);
+    return true;
+}
+
 static const char *entry_step_name(const struct selection *s, const struct watched_entry *e, char out[STEP_NAME_SIZE])
 {
-    struct step_at step;
-    if (!e->first.process || !step_index_find(s->run->events.step_index, &e->first, &step))
-        return NULL;
-    return step_name(&s->run->names, e->first.node, &step, out);
+    return entry_step_find(s, e, &(struct step_at){0}, out) ? out : NULL;
 }
 
 /* ---- the table ---- */
@@ -128,6 +134,22 @@ void diverged_draw(const struct comparison *c, struct logs_pen *pen)
     }
     if (f[0] || f[1])
         logs_legend_draw(pen);
+}
+
+void diverged_each(const struct comparison *c, void (*see)(void *context, const struct diverged_entry *e),
+                   void *context)
+{
+    const int diverged = !finding_of(c, 0);
+    for (int side = 0; side < 2 && finding_of(c, diverged); side++) {
+        const struct selection s = selection_make(c, side, diverged);
+        for (size_t i = 0; i < s.watch->entries; i++) {
+            const struct watched_entry *watched = &s.watch->entry[i];
+            struct diverged_entry e = {side, .variant = &watched->variant};
+            if (is_selected(&s, watched) && entry_step_find(&s, watched, &e.step, e.step_name))
+                see(context, &e);
+        }
+        free(s.order);
+    }
 }
 
 /* ---- the sentence above it ---- */

@@ -9,7 +9,6 @@
 #include "diff/align.h"
 #include "doc/fold.h"
 #include "report/diff_logs.h"
-#include "store/redact.h"
 #include "program/soname.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -189,18 +188,10 @@ static void drd_command_print(const struct diff_screen *s, const char *label, co
     free(command);
 }
 
-/* Not for Java, without debug information, or if the program has been rebuilt. */
 static bool can_ask_why(const struct comparison *c, int side)
 {
     const struct conclusion_run *run = &c->side[side].run;
-    const uint32_t process = c->twins.step[side].at.process;
-    struct drd_error ignored = {0};
-    if (!store_has(run->store, STORE_STREAMS))
-        return false;
-    struct code *code = code_open(run->store, run->process, run->processes, process, NULL, &ignored);
-    const bool is_open = code != NULL;
-    code_close(code);
-    return is_open;
+    return code_can_follow(run->store, run->process, run->processes, c->twins.step[side].at.process);
 }
 
 static void step_command_print(const struct diff_screen *s, int side, const char *label, const char *verb, FILE *out)

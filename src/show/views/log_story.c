@@ -1,6 +1,7 @@
 #include "views/log_story.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 
 #include "incident/incident.h"
@@ -49,6 +50,7 @@ struct teller {
     bool *is_node;    /* as run_view.process */
     bool *is_child;   /* likewise: it only inherited the name of a node, so its start and exit are not the node's */
     bool *is_running; /* likewise: the pass is between its first and its last event */
+    uint64_t *latest; /* likewise: the time of its latest event in the pass */
     struct ending *ending; /* by their times */
     size_t endings, ended;
 
@@ -304,6 +306,7 @@ static void nodes_find(struct teller *t)
     const struct raft_model *m = t->names->model;
     t->is_node = xcalloc(t->run->count + 1, sizeof *t->is_node);
     t->is_running = xcalloc(t->run->count + 1, sizeof *t->is_running);
+    t->latest = xcalloc(t->run->count + 1, sizeof *t->latest);
     t->is_child = xcalloc(t->run->count + 1, sizeof *t->is_child);
     for (const struct raft_process *r = m->process; r < m->process + m->processes; r++) {
         const struct store_process *p = run_view_process(t->run, r->number);
@@ -336,7 +339,8 @@ static bool detaches(const struct teller *t, const struct store_process *p)
     return false;
 }
 
-/* A killed process has no event for its end, so the row has the name of its last event. */
+/* A killed process has no event for its end, so the row has the name of its last event. The causal order may have given
+ * that event a later time than its stamp, and no process ends before its events. */
 static void end_add(struct teller *t, const struct ending *end)
 {
     const struct store_process *p = end->process;
@@ -352,7 +356,8 @@ static void end_add(struct teller *t, const struct ending *end)
         text_copy("is killed by DRD after this event", text, sizeof text);
     else
         item.kind = LOG_ITEM_LAST_EVENT;
-    note_add(t, &(struct flow_at){p->number, p->events - 1, end->time, 0}, LOG_KIND(EXIT), IS_LANDMARK, item);
+    const uint64_t time = MAX(end->time, t->latest[p - t->run->process]);
+    note_add(t, &(struct flow_at){p->number, p->events - 1, time, 0}, LOG_KIND(EXIT), IS_LANDMARK, item);
 }
 
 /* The causal order may put the events of a process after the time of its end. That end then waits for them. */
@@ -513,8 +518,10 @@ static bool event_see(void *context, const struct trace_event *event)
     const struct log_story *s = t->story;
     const struct store_process *p = run_view_process(t->run, event->process);
     ends_add(t, event->time);
-    if (p)
+    if (p) {
         t->is_running[p - t->run->process] = event->sequence + 1 < p->events;
+        t->latest[p - t->run->process] = event->time;
+    }
     if (log_bound_is(&s->from, event))
         range_begin(t, t->order + 1);
     log_lines_see(&t->lines, event, p && t->is_node[p - t->run->process]);
@@ -571,6 +578,7 @@ static bool story_read(const struct log_story *story, const struct log_listener 
     free(t.is_node);
     free(t.is_child);
     free(t.is_running);
+    free(t.latest);
     return is_read;
 }
 

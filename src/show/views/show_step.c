@@ -2,7 +2,6 @@
 #include <inttypes.h>
 
 #include "doc/fold.h"
-#include "protocol/fact_words.h"
 #include "util/term.h"
 #include "util/text.h"
 #include "verdict/names.h"
@@ -12,20 +11,9 @@
 
 #define LABEL "  %-8s "
 
-static void entries_print(const struct step_moment *m, const struct step_message *message, FILE *out)
+static void line_print(void *out, const char *line)
 {
-    char words[256];
-    if (message->at.order != m->at.order || !m->entries) {
-        if (*message->text)
-            fprintf(out, LABEL "%s%s\n", "", entry_words('c', message->text, 0, words, sizeof words),
-                    message->entries > 1 ? ", ..." : "");
-        return;
-    }
-    for (const struct raft_entry *e = m->entry; e < m->entry + m->entries; e++)
-        fprintf(out, LABEL "index %" PRIu64 " (term %" PRIu64 "): %s\n", "", e->index, e->term,
-                entry_words(e->type, e->text, e->digest, words, sizeof words));
-    if (message->entries > m->entries)
-        fprintf(out, LABEL "and %zu more\n", "", message->entries - m->entries);
+    fprintf(out, LABEL "%s\n", "", line);
 }
 
 /* `other` is the other end of the message, at `other_node`. */
@@ -33,7 +21,6 @@ static void message_print(const struct step_moment *m, const struct step_names *
                           int other_node, const struct step_at *other, FILE *out)
 {
     const bool is_in = message == &m->step.received;
-    const struct step_fields fields = step_fields_of(message);
     char name[STEP_NAME_SIZE];
     fprintf(out, LABEL "%s %s %s", is_in ? "in" : "out", step_message_type(message), is_in ? "from" : "to",
             step_peer_name(n, &m->step, message));
@@ -42,18 +29,7 @@ static void message_print(const struct step_moment *m, const struct step_names *
     if (other->process)
         fprintf(out, ", %s at %s", is_in ? "sent" : "received", step_name(n, other_node, other, name));
     fputc('\n', out);
-
-    if (fields.count)
-        fprintf(out, LABEL, "");
-    for (size_t i = 0; i < fields.count; i++) {
-        const struct step_field *f = &fields.item[i];
-        if (f->is_flag)
-            fprintf(out, "%s %s", f->name, f->value ? "true" : "false");
-        else
-            fprintf(out, "%s %" PRIu64, f->name, f->value);
-        fputs(i + 1 < fields.count ? ", " : "\n", out);
-    }
-    entries_print(m, message, out);
+    step_message_lines(message, message->at.order == m->at.order ? m->entries : NULL, line_print, out);
 }
 
 static void state_print(const struct step_names *n, const struct raft_step *step, const char *label,

@@ -97,10 +97,8 @@ static void fact_take(struct search *s, const struct raft_observation *seen)
     sentence_begin(&says);
     fact_say(f, step_id_name(&s->view->names, seen->node, fact_peer(f)), FACT_FULL, &says);
     sentence_text(&says, m->fact, sizeof m->fact);
-    const struct raft_message *message = f->message;
-    const size_t entries = message && message->type == RAFT_APPEND_ENTRIES && message->entry ? message->entries : 0;
-    for (; m->entries < entries && m->entries < MOMENT_ENTRIES; m->entries++)
-        m->entry[m->entries] = message->entry[m->entries];
+    free(m->entries);
+    m->entries = step_entries_of(f->message);
     states_take(s, f->time);
 }
 
@@ -311,7 +309,9 @@ void step_moments_read(struct step_moment *m, bool *is_found, size_t count, cons
 void step_moment_fini(struct step_moment *m)
 {
     free(m->state);
+    free(m->entries);
     m->state = NULL;
+    m->entries = NULL;
 }
 
 size_t step_moment_frames(const struct step_moment *m, const struct step_view *v, struct replay_frame *out,

@@ -4,9 +4,8 @@
 
 #include "probe/probe.h"
 #include "steps/logs_table.h"
+#include "views/step_fields.h"
 #include "views/step_view.h"
-
-#define MOMENT_ENTRIES 8
 
 struct moment_node {
     struct step_state state;
@@ -23,8 +22,7 @@ struct step_moment {
     bool is_cause;     /* The step broke step_view.cause. */
     uint32_t messages; /* that the event itself carries */
     char fact[SENTENCE_MAX];
-    struct raft_entry entry[MOMENT_ENTRIES]; /* the first of the fact's message, without `members` */
-    size_t entries;
+    struct step_entries *entries; /* of the fact's message; may be NULL */
 
     /* A probe sees a node's changes only at its next sample. If the event may lie in between, this is a fact of that
      * sample. Otherwise its order is 0. */

@@ -17,7 +17,7 @@ nothing_new() { # no file, whole or half, is left by what failed
 # ---- what cannot be done ----
 expect 0 "$drd" record -o none.drd -- true
 expect 0 "$drd" report -o none.page none.drd
-grep -q '<h1>Passed, and nothing was checked' none.page || wrong "no page for a run without Raft"
+grep -q '<h1>DRD found no Raft in this run, so it checked no property' none.page || wrong "no page for a run without Raft"
 [ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' none.page | xargs)" = "timeline space logs environment" ] || wrong "an empty section"
 rm none.page
 refuse 128 "drd: no such run: no-such.drd: *" "$drd" report no-such.drd
@@ -44,7 +44,8 @@ cmp -s run.html first.html || wrong "the same run gave another file"
 "$drd" report -o - run.drd | cmp -s - first.html || wrong "stdout is another file"
 has run.html '<h1>n3 acknowledged index 2 to n1 in term 2 before it was on stable storage</h1>'
 has run.html 'Result: State Machine Safety violated at index 3: n1 applied &quot;x=A&quot; (term 2), but n2 and n3 applied a no-op (term 3)'
-has run.html 'drd replay run.drd --until n3@168 --gdb'
+has run.html 'drd blame run.drd 3'
+! grep -q 'drd replay run.drd' run.html || wrong "it offers a replay without the programs"
 has run.html 'persistent state is updated on stable storage before responding to RPCs'
 grep -q 'has \([0-9]*\) of the \1 rows' run.html || wrong "how much it shows"
 [ "$(grep -c '<li class="step' run.html)" -eq 10 ] || wrong "the chain"

@@ -20,29 +20,47 @@ class Answer {
         this.addCommand("see the event", `drd show ${shellWord(`${this.run.name}@${event}`)}`);
     }
 
-    showRow(row) {
+    /** `chosen` is one of the row's messages, and may be undefined. */
+    showRow(row, chosen) {
         const run = shellWord(this.run.name);
         const head = element("p", "", element("code", "", row.name), ` at ${(row.time / 1e9).toFixed(6)} s`);
-        this.root.replaceChildren(head);
-        row.messages.forEach((message) => head.append(...this.messageWords(message)));
+        const messages = row.messages.filter((message) => message.type);
+        const parts = messages.map((message) => this.makeMessage(message));
+        this.root.replaceChildren(head, ...parts);
 
         const sent = row.messages.find((message) => message.event && !message.lost);
-        if (row.step && this.run.replays)
+        if (row.followed)
             this.addCommand("list its lines", `drd why ${run} ${shellWord(row.name)}`);
-        if (sent && this.run.replays)
+        if (sent && this.run.resumes)
             this.addCommand("lose its message", `drd whatif ${run} --drop ${shellWord(sent.event)}`);
         this.addCommand("see the details", `drd show ${shellWord(`${this.run.name}@${row.name}`)}`);
+
+        const part = parts[messages.indexOf(chosen)];
+        this.root.scrollTop = 0;
+        if (part) {
+            part.classList.add("here");
+            reveal(this.root, part);
+        }
     }
 
-    messageWords(message) {
+    /** As `drd show` prints it. */
+    makeMessage(message) {
+        const title = element("div", "", `${message.type} ${message.sent ? "to" : "from"} ${message.peerName}`,
+                              ...this.otherEndWords(message));
+        const lines = message.lines.map((line) => element("code", "", line));
+        return element("div", "message", element("span", "label", message.sent ? "out" : "in"),
+                       element("div", "", title, ...lines));
+    }
+
+    otherEndWords(message) {
         const other = this.run.bySerial.get(message.other);
         if (message.lost)
-            return [`; no receipt by ${this.run.laneName(message.peer)}`];
+            return [", no receipt was seen"];
         if (!other)
             return [];
         if (message.sent)
-            return ["; to ", this.link(other)];
-        return ["; from ", this.link(other), message.took ? ` in ${durationText(message.took)}` : ""];
+            return [", received at ", this.link(other)];
+        return [", sent at ", this.link(other), message.took ? `, ${durationText(message.took)} earlier` : ""];
     }
 
     /** `value` is a button of Why or of the fields. */

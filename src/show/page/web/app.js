@@ -9,27 +9,37 @@ function decodeHash(hash) {
     }
 }
 
+/**
+ * The browser's Back returns to the place before a jump. It skips the rows that the reader has only stepped through.
+ */
+function setAddress(hash, isJump) {
+    if (isJump)
+        history.pushState(null, "", hash);
+    else
+        history.replaceState(null, "", hash);
+}
+
 class App {
     constructor(file) {
         const roots = document.querySelectorAll(".panes");
-        this.pairs = file.diff?.pairs ?? [];
         this.sides = file.runs.flatMap((data, i) => {
             if (!data.rows.length)
                 return [];
             const run = new Run(data);
             for (const serial of file.diff?.apart[i] ?? [])
                 run.bySerial.get(serial).isApart = true;
-            return new Panes(roots[i], run, (side, row, missing) => this.go(side, row, missing));
+            return new Panes(roots[i], run, (side, row, how) => this.go(side, row, {...how, isJump: true}));
         });
+        const runs = this.sides.map((side) => side.run);
+        this.pairing = runs.length > 1 ? new Pairing(runs, file.diff?.pairs ?? []) : null;
         this.active = this.sides[0];
         this.help = document.querySelector("dialog");
     }
 
     start() {
-        this.sides.forEach((side) => side.answer.showRow(side.row));
-        this.redraw();
+        this.openSubject();
         this.open(location.hash);
-        addEventListener("hashchange", () => this.open(location.hash));
+        addEventListener("hashchange", () => location.hash ? this.open(location.hash) : this.openSubject());
         addEventListener("resize", () => this.redraw());
         matchMedia("print").addEventListener("change", () => this.redraw());
         document.addEventListener("click", (event) => this.click(event));
@@ -49,39 +59,42 @@ class App {
         return this.sides.find((side) => side !== this.active);
     }
 
-    /** `missing` is the event that the reader asked for, if it has no row. */
-    go(side, row, missing = "", keepsAnswer = false) {
+    /** The moment of a page whose address names none. A run with a finding leads the other. */
+    openSubject() {
+        const {sides} = this;
+        this.active = sides.find((side) => side.run.subject.tags.size) ?? sides[0];
+        this.active.answer.showRow(this.active.run.subject);
+        this.active.show(this.active.run.subject);
+        this.follow(0);
+    }
+
+    /** `missing` is the event that the reader asked for, if it has no row. `message` belongs to a clicked arrow. */
+    go(side, row, {missing = "", message = null, keepsAnswer = false, isJump = false} = {}) {
+        const direction = Math.sign(row.serial - side.row.serial);
         this.active = side;
         if (missing)
             side.answer.showMissing(missing);
         else if (!keepsAnswer)
-            side.answer.showRow(row);
+            side.answer.showRow(row, message);
         side.show(row);
-        const other = this.otherSide();
-        if (other) {
-            const mate = this.mateOf(row, other);
-            other.answer.showRow(mate);
-            other.show(mate);
-        }
-        history.replaceState(null, "", side.hash(side.run.address(row)));
+        this.follow(direction);
+        setAddress(side.hash(side.run.address(row)), isJump && direction !== 0);
         say(`${side.prefix}${row.name} ${row.text}`);
     }
 
-    /** The same step in the other run. Without one, the row that is as long after their last common step. */
-    mateOf(row, other) {
-        if (row.tags.has(TAGS.parting) && other.run.subject.tags.has(TAGS.parting))
-            return other.run.subject;
-        const own = this.sides.indexOf(this.active);
-        const pair = this.pairs.filter((pair) => pair[own] <= row.serial).sort((a, b) => b[own] - a[own])[0];
-        if (!pair)
-            return other.run.nearestRow(row.time);
-        const common = this.active.run.bySerial.get(pair[own]);
-        const mate = other.run.bySerial.get(pair[1 - own]);
-        return common === row ? mate : other.run.nearestRow(mate.time + row.time - common.time);
+    /** The other run may be ahead of its mate after the reader has changed sides. It then waits. */
+    follow(direction) {
+        const other = this.otherSide();
+        if (!other)
+            return;
+        const mate = this.pairing.mateOf(this.sides.indexOf(this.active), this.active.row);
+        const row = (mate.serial - other.row.serial) * direction < 0 ? other.row : mate;
+        other.answer.showRow(row);
+        other.show(row);
     }
 
-    /** Moves to the event that a link names. The browser handles links to sections. */
-    open(hash, keepsAnswer = false) {
+    /** Moves to the event that a link names. The browser handles an address that names a section. */
+    open(hash, how = {}) {
         const address = decodeHash(hash);
         if (!address.includes("@"))
             return;
@@ -90,7 +103,7 @@ class App {
         const name = named ? address.slice(side.prefix.length) : address;
         const found = side.run.find(name);
         if (found)
-            this.go(side, found.row, found.isExact ? "" : name, keepsAnswer);
+            this.go(side, found.row, {...how, missing: found.isExact ? "" : name});
         else
             side.answer.showMissing(name);
         side.diagram.root.scrollIntoView({block: "nearest"});
@@ -98,18 +111,30 @@ class App {
             scrollTo(0, 0);
     }
 
+    /** The address keeps naming the moment, so that a reload or a copied link has it. */
+    openSection(link) {
+        const section = document.getElementById(decodeHash(link.hash));
+        setAddress(location.href, true);
+        section.tabIndex = -1;
+        section.focus({preventScroll: true});
+        section.scrollIntoView();
+    }
+
     click(event) {
         const side = this.sides.find((side) => side.root.contains(event.target));
         const value = event.target.closest("button.value");
         const link = event.target.closest("a.event");
+        const sectionLink = event.target.closest("nav a");
         const item = event.target.closest("[data-at]");
-        const isInHistory = event.target.closest(".history") !== null;
-        if (link) {
+        const how = {isJump: true, keepsAnswer: event.target.closest(".history") !== null};
+        if (link || sectionLink)
             event.preventDefault();
-            this.open(link.getAttribute("href"), isInHistory);
-        } else if (item && side) {
-            this.open(side.hash(item.dataset.at), isInHistory);
-        }
+        if (link)
+            this.open(link.getAttribute("href"), how);
+        else if (sectionLink)
+            this.openSection(sectionLink);
+        else if (item && side)
+            this.open(side.hash(item.dataset.at), how);
         if (value && side) {
             side.answer.showValue(value);
             side.show(side.row);
@@ -160,7 +185,7 @@ class App {
 
     key(event) {
         const hasModifier = event.ctrlKey || event.metaKey || event.altKey;
-        if (hasModifier || event.target.type === "search" || this.help.open)
+        if (hasModifier || event.target.matches("[type=search], select") || this.help.open)
             return;
         this.active = this.sides.find((side) => side.root.contains(event.target)) ?? this.active;
         const action = this.keyActions(event)[event.key];

@@ -8,7 +8,8 @@ const TIP_LENGTH = 6;
 
 class Arrows {
     /** `heights` maps each drawn row to its y, in their order. `pitch` is the distance between two lanes. */
-    constructor(svg, run, heights, pitch) {
+    constructor(svg, run, heights, pitch, go) {
+        this.go = go;
         this.svg = svg;
         this.run = run;
         this.heights = heights;
@@ -71,6 +72,10 @@ class Arrows {
         const arrow = draw(this.svg, "path", {d: path, class: `arrow ${row.group}`});
         arrow.classList.toggle("lost", message.lost === true);
         arrow.classList.toggle("chosen", row === present || other === present);
+
+        // An arrow crosses other rows, and is too thin to hit.
+        const handle = draw(this.svg, "path", {"d": path, "class": "handle", "data-serial": row.serial});
+        handle.addEventListener("click", () => this.go(row, {message}));
     }
 
     arrowPath(from, to, isLost) {

@@ -32,10 +32,12 @@ class Diagram {
         this.lines = new Map(); // from a row to its element
 
         this.tools = element("div", "tools");
+        this.tools.addEventListener("change", (event) => this.refilter(event.target));
         this.onlyKey = this.addBox("only key rows", opensWithChain);
         this.onlyKey.parentElement.hidden = !this.keyRows.size;
         const groups = GROUPS.filter((group) => run.rows.some((row) => row.group === group));
         this.boxes = new Map(groups.map((group) => [group, this.addBox(group, group !== "heartbeats")]));
+        this.lane = this.addLaneChoice();
         this.search = this.addSearch();
 
         this.sheet = element("div", "sheet");
@@ -52,12 +54,17 @@ class Diagram {
 
     addBox(name, isChecked) {
         const box = Object.assign(element("input"), {type: "checkbox", name, checked: isChecked});
-        box.addEventListener("change", () => {
-            this.filter();
-            this.settle();
-        });
         this.tools.append(element("label", "", box, name));
         return box;
+    }
+
+    addLaneChoice() {
+        const lanes = [...this.run.lanes.keys(), TEST_LANE];
+        const options = lanes.map((lane) => new Option(this.run.laneName(lane), String(lane)));
+        const choice = element("select", "", new Option("all nodes", ""), ...options);
+        choice.setAttribute("aria-label", "Show the rows of one node");
+        this.tools.append(choice);
+        return choice;
     }
 
     addSearch() {
@@ -73,13 +80,20 @@ class Diagram {
         return search;
     }
 
+    /** A tag comes first, because "cause" is also a part of "because". */
+    rowsWith(text) {
+        const wanted = text.toLowerCase();
+        const rows = this.run.rows.filter((row) => this.isOfChosenLane(row));
+        const tagged = rows.filter((row) => [...row.tags].some((tag) => ` ${tag} `.includes(` ${wanted} `)));
+        return tagged.length ? tagged : rows.filter((row) => `${row.name} ${row.text}`.toLowerCase().includes(wanted));
+    }
+
     find(text, direction) {
         const event = this.run.find(text);
-        const matches = (row) => `${row.name} ${row.text}`.toLowerCase().includes(text.toLowerCase());
-        const hits = event ? [event.row] : this.run.rows.filter(matches);
+        const hits = event ? [event.row] : this.rowsWith(text);
         const hit = this.neighbor(hits, direction) ?? hits.at(direction > 0 ? 0 : -1);
         if (hit)
-            this.go(hit, event && !event.isExact ? text : "");
+            this.go(hit, {missing: event && !event.isExact ? text : ""});
         say(hit ? `${countText(hits.indexOf(hit) + 1)} of ${countText(hits.length)} found` : "Nothing found");
     }
 
@@ -89,10 +103,30 @@ class Diagram {
         return rows[direction > 0 ? indexUpTo(rows, serial) + 1 : indexUpTo(rows, serial - 1)];
     }
 
+    /** An injected fault concerns every node. */
+    isOfChosenLane(row) {
+        return !this.lane.value || row.lane === Number(this.lane.value) || row.injected;
+    }
+
     isShown(row) {
-        if (row === this.row || row.isNamed)
+        if (row === this.row)
             return true;
-        return this.onlyKey.checked ? this.keyRows.has(row) : this.boxes.get(row.group)?.checked;
+        const isOfKind = this.onlyKey.checked ? this.keyRows.has(row) : this.boxes.get(row.group)?.checked;
+        return this.isOfChosenLane(row) && (row.isNamed || isOfKind);
+    }
+
+    /** The reader has changed one of the tools. The present row is always shown, so it moves to the chosen node. */
+    refilter(tool) {
+        if (tool === this.search)
+            return;
+        if (tool === this.lane && this.lane.value)
+            this.onlyKey.checked = false;
+        if (!this.isOfChosenLane(this.row)) {
+            const own = this.run.rows.filter((row) => this.isShown(row) && row !== this.row);
+            this.go(this.neighbor(own, -1) ?? own[0] ?? this.row);
+        }
+        this.filter();
+        this.settle();
     }
 
     filter() {
@@ -162,7 +196,7 @@ class Diagram {
         this.lines.forEach((line, row) => line.classList.toggle("here", row === this.row));
 
         const heights = new Map([...this.lines].map(([row, line]) => [row, line.offsetTop + 11]));
-        new Arrows(this.svg, this.run, heights, pitch).render(this.row, this.sheet.offsetHeight);
+        new Arrows(this.svg, this.run, heights, pitch, this.go).render(this.row, this.sheet.offsetHeight);
     }
 
     /** Builds other rows when the reader scrolls near the first or last element. The visible rows do not move. */

@@ -10,7 +10,8 @@ const STATE_FIELDS = {
     snapshot: "snapshot"
 };
 const TERM_COLORS = 8;
-const SHARED_SHOWN = 2; // characters before the first one that differs
+const SHARED_SHOWN = 2;  // characters before the first one that differs
+const CELL_LETTERS = 28; // fit into the four lines of a narrow cell
 
 function heading(scope, text) {
     return Object.assign(element("th", "", text), {scope, title: text});
@@ -20,16 +21,23 @@ function entryText(cell) {
     return cell?.term === undefined ? "" : `${cell.term} ${cell.text}`;
 }
 
-// A cell cuts the end of a long command. So the command loses the start that it shares with another one of its row.
-function distinctText(text, others) {
-    const shared = others.filter((other) => other !== text).map((other) => {
+/** The length of the longest start that `text` shares with one of the others. */
+function sharedLength(text, others) {
+    const lengths = others.filter((other) => other && other !== text).map((other) => {
         let length = 0;
         while (length < text.length && text[length] === other[length])
             length++;
         return length;
     });
-    const from = Math.max(0, ...shared) - SHARED_SHOWN;
-    return from > SHARED_SHOWN ? `…${text.slice(from)}` : text;
+    return Math.max(-1, ...lengths);
+}
+
+// A cell cuts the end of a long command. So the command loses the start that it shares with another one of its row, or
+// else with the commands that are next to it in the alphabet.
+function distinctText(text, row, neighbors) {
+    const inRow = sharedLength(text, row);
+    const from = (inRow >= 0 ? inRow : sharedLength(text, neighbors)) - SHARED_SHOWN;
+    return text.length > CELL_LETTERS && from > SHARED_SHOWN ? `…${text.slice(from)}` : text;
 }
 
 function entrySign(cell) {
@@ -44,7 +52,10 @@ class Nodes {
         this.lanes = [...run.lanes.keys()];
         const isSeen = (field) => run.states.some((states) => states.some((state) => state[field]));
         this.fields = Object.keys(STATE_FIELDS).filter(isSeen);
+        const texts = [...new Set(run.log.changes.map((change) => change.text ?? ""))].sort();
+        this.neighbors = new Map(texts.map((text, i) => [text, [texts[i - 1], texts[i + 1]]]));
         this.states = element("div");
+        this.states.tabIndex = 0;
         this.log = element("div", "log");
         this.log.tabIndex = 0;
         this.log.hidden = !run.log.changes.length;
@@ -103,10 +114,11 @@ class Nodes {
 
         // One row stands for the indexes that no log has any more.
         const begin = Math.max(first, Math.min(end, ...filled.map((cell) => cell.index - 1)));
-        const count = isKnown ? Math.min(end, last) - begin + 1 : 0;
+        const indexes = Array.from({length: isKnown ? Math.min(end, last) - begin + 1 : 0}, (_, i) => begin + i);
+        if (isKnown && divergent && !indexes.includes(divergent))
+            indexes.splice(divergent < begin ? 0 : indexes.length, 0, divergent);
         const lines = [];
-        for (let i = 0; i < count; i++) {
-            const index = begin + i;
+        for (const index of indexes) {
             const texts = now.map((log) => log.get(index)?.text ?? "");
             const cells = states.map(
                 (state, lane) => this.logCell(index, now[lane].get(index), before[lane].get(index), state, texts));
@@ -134,7 +146,8 @@ class Nodes {
             cell.className = `t${now.term % TERM_COLORS}`;
             cell.title = `term ${now.term}: ${now.text}${now.inferred ? " (inferred)" : ""}`;
             const term = element("strong", "", `${now.inferred ? "~" : ""}${now.term}`);
-            cell.append(element("span", "sign", entrySign(now)), term, ` ${distinctText(now.text, texts)}`);
+            const text = distinctText(now.text, texts, this.neighbors.get(now.text));
+            cell.append(element("div", "entry", element("span", "sign", entrySign(now)), term, ` ${text}`));
         } else if (index <= state?.snapshot) {
             cell.append("snapshot");
         } else if (index <= state?.last) {

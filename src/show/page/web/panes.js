@@ -1,11 +1,12 @@
 // The panes of one run. They share one moment, which is a row.
 
 class Panes {
-    /** `go` takes these panes, a row, and the name of a missing event. */
+    /** `go` takes these panes, a row, and the options of App.go. */
     constructor(root, run, go) {
-        const move = (row, missing) => go(this, row, missing);
+        const move = (row, how) => go(this, row, how);
         const isAlone = !root.dataset.run;
         root.classList.add("live");
+        root.style.setProperty("--nodes", run.lanes.length);
         this.root = root;
         this.run = run;
         this.row = run.subject;

@@ -5,16 +5,6 @@
 
 const TEST_LANE = -1;
 
-/** The roles of pins that mark a row, and their words. */
-const TAGS = {
-    missed: "missed",
-    failure: "failure",
-    impossible: "impossible",
-    violation: "violation",
-    cause: "cause",
-    parting: "first difference",
-};
-
 /** Splits "n2@1899.2". Returns null for other text. */
 function parseEvent(name) {
     const match = /^(.+)@(\d+)(?:\.(\d+))?$/.exec(name);
@@ -24,7 +14,7 @@ function parseEvent(name) {
 class Run {
     constructor(data) {
         this.name = data.name;
-        this.replays = data.replays;
+        this.resumes = data.resumes;
         this.lanes = data.lanes;
         this.rows = data.rows;
         this.log = data.log;
@@ -34,7 +24,9 @@ class Run {
 
         // Rows of one event share a name. A name means its pin's row, or else the first row.
         this.byName = new Map();
+        let clock = 0; // Unlike the rows' times, it never goes back.
         for (const row of this.rows) {
+            row.clock = clock = Math.max(clock, row.time);
             row.tags = new Set();
             row.numbers = [];
             if (!this.byName.has(row.name))
@@ -55,10 +47,11 @@ class Run {
         const row = this.bySerial.get(pin.serial);
         this.byName.set(pin.name, row);
         row.isNamed ||= pin.role !== "detail";
+        row.isCompared ||= pin.role === "compared" || pin.role === "parting";
         if (pin.number)
             row.numbers.push(pin.number);
-        if (pin.role in TAGS)
-            row.tags.add(TAGS[pin.role]);
+        if (pin.tag)
+            row.tags.add(pin.tag);
     }
 
     laneName(lane) {
