@@ -1,4 +1,4 @@
-# Builds the archive for a tag such as v0.3.0, and attaches it to the tag's release if every test passes.
+# Builds the archive for a tag such as v0.4.0, and attaches it to the tag's release if every test passes.
 name: Release
 
 on:

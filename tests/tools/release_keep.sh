@@ -32,4 +32,12 @@ cc -g -Iinclude -static -nostdlib -fno-stack-protector -e begin -o rivals rivals
 plainly bin/drd simulate -o unpacked.drd -- ./rivals
 plainly bin/drd pack -o rivals.drd unpacked.drd
 cp rivals.drd passes.drd "$kept"
+
+printf '%s\n' 'at 0.1 crash n1' >lost.plan
+cp "$releases/lost.sh" .
+for seed in $(seq 20); do
+    plainly bin/drd simulate --seed "$seed" --plan lost.plan -o lost.drd -- sh lost.sh || break
+done
+! plainly bin/drd verify -j 1 -n 12 --save lost.verify lost.drd || exit 1
+cp lost.verify "$kept"
 plainly bin/drd triage --json rivals.drd fails.drd | jq -r '.groups[] | .fingerprint.value + "  " + .title' >"$kept/known.txt"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The runs, the known.txt and the plans of earlier releases mean what they meant. tests/tools/release_keep.sh made them.
+# The runs, known.txt, plans and cases of earlier releases mean what they meant. tests/tools/release_keep.sh made them.
 # long: it simulates a service many times
 releases=$(cd "$(dirname "$0")/../../compat/releases" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
@@ -16,11 +16,21 @@ for kept in "$releases"/*/; do
     jq -e '.counts.healthy == 1' out >/dev/null || wrong "$kept: a run has lost its pass"
 
     expect 0 plan_run "$drd" "$kept/passes.plan" again.drd
-    [ "$(grep -c '^drd: note: .* another release' err)" = 1 ] || wrong "$kept: not one note"
+    notes=$(grep -c '^drd: note: .* another release' err || true)
+    [ "$notes" = "$(grep -c '^simulator' "$kept/passes.plan")" ] || wrong "$kept: $notes notes about its simulator"
     expect 0 "$drd" triage again.drd
     expect 1 plan_run "$drd" "$kept/fails.plan" again.drd
     expect 1 "$drd" triage again.drd
     expect 0 "$drd" triage --known "$kept/known.txt" again.drd
+done
+
+cp "$releases/lost.sh" .
+for saved in "$releases"/*/lost.verify; do
+    cp "$saved" .
+    expect 1 "$drd" verify -j 1 lost.verify
+    says FAILS
+    expect 0 "$drd" verify -j 1 lost.verify -- sh lost.sh sync
+    says CURED
 done
 
 # A seed delays the nodes and never the workload.
