@@ -50,6 +50,7 @@ struct end {
     bool unclear;          /* counted in out->unclear */
     uint64_t unclear_size; /* the bytes of that send on a local way; TCP has them in out->offered */
     struct write_part part;
+    uint64_t peer;             /* the connection_end_key of its other end; 0: it is no connection */
     uint64_t listener, number; /* of an accepted unix socket, until its first bytes; else 0 */
     uint64_t inbox, aim;       /* of a datagram socket: the keys of its own address and its peer's; 0: unknown */
     uint64_t matched, strange; /* its receives with and without a recorded send */
@@ -171,7 +172,7 @@ static void end_close(void *context, struct open_file *file)
     if (end->in)
         way_leave(context, end->in);
     end->in = NULL;
-    end->listener = 0;
+    end->listener = end->peer = 0;
 }
 
 /* A key of 0 leaves that way out. */
@@ -322,6 +323,8 @@ static void apply_connection(struct causal *c, const struct trace_event *event)
         end->in->expected = (uint64_t)event->field[CONNECTION_EXPECTED];
         end->out->is_link = event->field[CONNECTION_LINK] != 0;
     }
+    if (end->in && role != CONNECTION_LISTENING)
+        end->peer = connection_end_key(key, role == CONNECTION_CONNECTED ? CONNECTION_ACCEPTED : CONNECTION_CONNECTED);
 }
 
 static uint32_t number_at(struct trace_bytes bytes, size_t at)
@@ -480,6 +483,13 @@ enum causal_answer causal_ask(const struct causal *c, const struct trace_event *
     if (end->in->received + moved <= end->in->expected && !has_sender_left)
         return CAUSAL_CERTAIN;
     return end->in->senders ? CAUSAL_EXPECTED : CAUSAL_UNKNOWN;
+}
+
+uint64_t causal_sender(const struct causal *c, const struct trace_event *event)
+{
+    const int64_t source = source_of(event);
+    const struct end *end = source < 0 ? NULL : end_find(c, event, source);
+    return end ? end->peer : 0;
 }
 
 /* A call that blocks has its data in the record of its start. */

@@ -2,8 +2,8 @@
  *
  * The stamps of two processes are exact only to a fraction of a millisecond. Where they would put a receive before its
  * send, the bytes that went through a socket, a pipe or a FIFO put it right. What passed unseen (sent by an unrecorded
- * program, inherited in a way not followed) only makes this weaker: the timeline waits for a bounded time, and for what a
- * program that is not recorded sent, once a connection. */
+ * program, inherited in a way not followed) only makes this weaker: the timeline waits for a bounded time. It does not wait
+ * at a connection whose other end was not recorded, because the reader's events would come too late. */
 #ifndef DRD_STORE_CAUSAL_H
 #define DRD_STORE_CAUSAL_H
 
@@ -24,6 +24,8 @@ enum causal_answer {
     CAUSAL_UNKNOWN,  /* and perhaps never will be: no sender was seen */
 };
 enum causal_answer causal_ask(const struct causal *c, const struct trace_event *event);
+/* For a receive: the connection_end_key of the end that has sent its bytes. 0: it is no connection. */
+uint64_t causal_sender(const struct causal *c, const struct trace_event *event);
 /* It does. */
 void causal_apply(struct causal *c, const struct trace_event *event);
 /* The stream of the process has ended. */

@@ -329,6 +329,7 @@ static bool plain_make(struct store *s, const uint8_t *bytes, size_t length, str
 bool store_chunk_append(struct store *s, uint32_t process, const struct trace_state *state, const uint8_t *bytes,
                         size_t length, uint64_t records, struct drd_error *e)
 {
+    store_forget_ends(s);
     if (!plain_make(s, bytes, length, e))
         return false;
     mask_pieces(s->mask, mask_way(s, true), &s->plain);

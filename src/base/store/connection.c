@@ -72,6 +72,11 @@ uint64_t connection_key(const struct trace_event *event)
     return XXH3_64bits_withSeed(address, sizeof address, host);
 }
 
+uint64_t connection_end_key(uint64_t key, int64_t role)
+{
+    return XXH3_64bits_withSeed(&role, sizeof role, key);
+}
+
 uint64_t connection_inbox_key(struct trace_bytes sockaddr)
 {
     uint8_t address[CONNECTION_ADDRESS];

@@ -26,6 +26,8 @@ bool connection_address(struct trace_bytes sockaddr, uint8_t out[CONNECTION_ADDR
 
 /* A key that both ends have. All connections to one unix socket share their key. 0: the end has no name to go by. */
 uint64_t connection_key(const struct trace_event *event);
+/* The key of one end of the connections with this key. */
+uint64_t connection_end_key(uint64_t key, int64_t role);
 /* The key of the address at which datagrams arrive: a port or a path. 0: it has neither. */
 uint64_t connection_inbox_key(struct trace_bytes sockaddr);
 

@@ -9,6 +9,7 @@
 #include "store/page.h"
 #include "store/store.h"
 #include "util/buffer.h"
+#include "util/map.h"
 
 /* Limits that a damaged or hostile file cannot exceed: what it makes us allocate. */
 #define CHUNK_MAX (16u << 20)   /* bytes of a chunk, payloads moved out */
@@ -55,6 +56,8 @@ struct store {
     struct host *host;                  /* hosts.c */
     size_t hosts;
     bool knows_hosts;
+    struct map ends;                    /* connection_ends.c: a set, by connection_end_key */
+    bool knows_ends, has_all_ends;
     bool hides_derived;                 /* derived.c */
     uint64_t held_since;                /* store_hold, ns; 0: it is not held */
     struct page_list pages;             /* live.c */
@@ -71,6 +74,10 @@ bool store_failed(struct store *s, struct drd_error *e);
 bool store_execute(struct store *s, const char *sql, struct drd_error *e);
 /* Where the file is held for long: between two pieces that are read. */
 void store_let_in(struct store *s);
+
+/* connection_ends.c. False: no recorded process has this end of a connection (connection_end_key). */
+bool store_may_have_end(struct store *s, uint64_t end_key);
+void store_forget_ends(struct store *s); /* when a stream grows */
 
 /* mask.c. What to do with the bytes that are written, or read. */
 enum mask_way { MASK_KEEP, MASK_HIDE, MASK_RESTORE };

@@ -148,6 +148,7 @@ void store_close(struct store *s)
     }
     recent_free(s->recent);
     mask_free(s->mask);
+    store_forget_ends(s);
     free(s->host);
     free(s->path);
     free(s);

@@ -171,6 +171,9 @@ static uint64_t deadline(const struct timeline *t, const struct lane *lane)
 {
     const struct trace_event *event = &lane->event;
     enum causal_answer answer = causal_ask(t->causal, event);
+    const uint64_t sender = answer == CAUSAL_UNKNOWN ? causal_sender(t->causal, event) : 0;
+    if (sender && !store_may_have_end(t->store, sender))
+        return 0;
     if (answer == CAUSAL_READY && event->call == SYS_wait4 && event->result > 0 && pid_runs(t, lane->process->host, event->result))
         answer = CAUSAL_UNKNOWN;
     if (event->code == TRACE_START && awaits_birth(t, lane->process))

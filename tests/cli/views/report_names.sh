@@ -41,7 +41,7 @@ expect 0 "$drd" report @passed
 expect 0 "$drd" gc
 expect 0 "$drd" replay @passed
 
-# In these runs, the causal order delays the last events of a node, because their client was not recorded.
+# The last requests of these runs come from a client that was not recorded.
 for name in T16 T19 T21; do
     cp "$root/traces/$name.drd" .
     expect 0 "$drd" log "$name.drd"
