@@ -63,9 +63,10 @@ def timeline_zooms(browser):
     for _ in range(3):
         browser.click(".zoom button")
     page.check(seconds() < before / 4 and page.texts(".missed"), "does not zoom to the write")
-    [left] = page.each(".missed rect", "e.getBBox().x")
-    browser.drag(".timeline svg", -50)
-    page.check(abs(page.each(".missed rect", "e.getBBox().x")[0] - (left - 50)) <= 2, "does not follow a drag")
+    [right] = page.each(".missed rect", "e.getBBox().x + e.getBBox().width")  # Its left end is outside the window.
+    browser.drag(".timeline svg", 50)
+    [dragged] = page.each(".missed rect", "e.getBBox().x + e.getBBox().width")
+    page.check(abs(dragged - (right + 50)) <= 2, "does not follow a drag")
     page.check(page.moment() == moment, "takes a drag for a click")
     browser.click(".zoom button:last-child")
     page.check(page.each(".scale", "parseFloat(e.textContent)")[0] == 0, "does not show the whole run")
