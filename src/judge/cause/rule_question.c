@@ -213,21 +213,26 @@ static bool has_only_waited(const struct why_graph *g, const struct fact_anchor 
     return true;
 }
 
-/* The first reason of the break is the request. The node's own code took it there, and chose how to confirm it. */
+/* One reason of the break is the request. The node's own code took it there, and chose how to confirm it. */
 static struct rule_place read_place(struct why *w, const struct raft_break *b, struct why_start *out)
 {
-    const struct raft_witness *asked = &b->reason[0].at;
-    const struct step_at at = {asked->process, .sequence = asked->sequence, .order = asked->order};
-    struct why_start start = {0};
-    const struct fact_anchor *f = anchors_find(w, &at, &start.graph, &(struct drd_error){0});
-    if (!f || f->type != RAFT_CLIENT_REQUEST || !f->origin)
-        return (struct rule_place){0};
+    for (const struct raft_reason *reason = b->reason; reason < b->reason + b->reasons; reason++) {
+        if (reason->at.node != b->at.node)
+            continue;
 
-    bool is_made;
-    const uint32_t op = anchors_start(&start, f, NO_FIELD, 0, &is_made);
-    if (op)
-        *out = start;
-    return (struct rule_place){op, .kind = PLACE_OF_READ};
+        const struct step_at at = {reason->at.process, .sequence = reason->at.sequence, .order = reason->at.order};
+        struct why_start start = {0};
+        const struct fact_anchor *f = anchors_find(w, &at, &start.graph, &(struct drd_error){0});
+        if (!f || f->type != RAFT_CLIENT_REQUEST || !f->origin)
+            continue;
+
+        bool is_made;
+        const uint32_t op = anchors_start(&start, f, NO_FIELD, 0, &is_made);
+        if (op)
+            *out = start;
+        return (struct rule_place){op, .kind = PLACE_OF_READ};
+    }
+    return (struct rule_place){0};
 }
 
 /* ---- the question ---- */
@@ -302,7 +307,7 @@ struct rule_place first_question_rule_start(struct why *w, const struct verdict 
     if (!f)
         return (struct rule_place){0};
 
-    if (b && b->class == RAFT_T21 && b->reasons && has_only_waited(out->graph, f)) {
+    if (b && b->class == RAFT_T21 && has_only_waited(out->graph, f)) {
         const struct rule_place taken = read_place(w, b, out);
         if (taken.op)
             return taken;

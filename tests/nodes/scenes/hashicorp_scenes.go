@@ -20,6 +20,7 @@ func init() {
 		}
 	}
 	scenes["churn"] = churn
+	scenes["early-reply"] = earlyReply
 	scenes["loss-by-recover"] = lossByRecover
 }
 
@@ -93,6 +94,15 @@ func reads() {
 	command("transfer")
 	put(1)
 	command("get verified")
+}
+
+// The slower follower's reply for one read arrives during the next read, and the library counts it (docs/found.md).
+func earlyReply() {
+	three()
+	fault("delay 2ms 20ms")
+	for i := 0; i < 20; i++ {
+		command("verify-twice")
+	}
 }
 
 // Two servers are lost for good, and peers.json makes the third a cluster by itself.

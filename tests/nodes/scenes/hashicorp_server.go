@@ -123,6 +123,11 @@ func (s *server) run(words []string) error {
 		return s.Apply([]byte(words[1]), time.Second).Error()
 	case "get":
 		return s.read(words[1] == "verified")
+	case "verify-twice": // without marks, so only the library's probe file shows these reads
+		if err := s.VerifyLeader().Error(); err != nil {
+			return err
+		}
+		return s.VerifyLeader().Error()
 	case "has":
 		if s.state.get() != words[1] {
 			return errors.New("has " + s.state.get())
