@@ -63,10 +63,10 @@ def check(drd, run):
     assert heading(page, "h1") == title, f"{run}: HTML has another title"
     check_why(drd, run, screen)
 
-    stop = STOP.findall(visible(page))
-    assert STOP.findall(visible(markdown)) == stop, f"{run}: Markdown has another stop"
-    # The first screen of the text offers a replay only if this machine has the programs.
+    stop = STOP.findall(visible(markdown))
+    # The text and the page offer a replay only if this machine has the programs.
     assert STOP.findall(text) in (stop, []), f"{run}: the text has another stop"
+    assert STOP.findall(visible(page)) == STOP.findall(text), f"{run}: HTML has another stop"
 
     for row in re.findall(r"^(?:CAUSE|DEADLOCK|STUCK|FAILED) +(.*)", text, re.MULTILINE):
         is_title = f"   [{screen['class']}, " in row  # The page states a broken rule once.
