@@ -20,7 +20,7 @@ grep -Eq '<td>n.@[0-9]+ times out after' race.html || wrong "the report lacks th
 # libraft has a tick of 50 ms, and draws its timeout with rand.
 cp "$root/traces/T01.drd" "$root/traces/T07.drd" .
 expect 0 "$drd" log T07.drd
-has '^s1@3757 .* times out 50. ms after its last election and 3993 ms after it last heard from a leader \(last random number at s1@3187\);'
+has '^s1@3757 .* times out 50. ms after its last election and 3992 ms after it last heard from a leader \(last random number at s1@3187\);'
 lacks 'times out after'
 has '^s0@524 .* is partitioned from s1$'
 lacks 'partitioned.*\['

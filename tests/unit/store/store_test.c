@@ -349,7 +349,7 @@ static void a_receive_comes_after_its_send(void **unused)
     struct store *s = store_create(path, &error);
     put_talker(s, 1, 5000, 1, 2, SYS_read, 10); /* its stamp is old */
     put_talker(s, 2, 9000, 2, 1, SYS_write, 10);
-    put_talker(s, 3, 7000, 3, 4, SYS_read, 10); /* nobody sends this: it waits for nobody in the end */
+    put_talker(s, 3, 7000, 3, 4, SYS_read, 10); /* no recorded process has the other end, so it keeps its time */
     struct timeline *t = timeline_open(s, &error);
     char order[16] = "";
     uint64_t last = 0;
@@ -359,7 +359,7 @@ static void a_receive_comes_after_its_send(void **unused)
         if (event.call >= 0)
             strcat(order, event.process == 1 ? "r" : event.process == 2 ? "w" : "?");
     }
-    assert_string_equal(order, "wr?");
+    assert_string_equal(order, "?wr");
     timeline_close(t);
     store_close(s);
 }
@@ -504,8 +504,7 @@ static void put_looker(struct store *s, uint32_t number, uint8_t local, uint8_t 
     free(stream.data);
 }
 
-/* What a client that is not recorded sent is waited for once, not at every read: else the node would fall behind the others
- * by the length of the run. */
+/* A node that reads from an unrecorded client does not fall behind the other nodes. */
 static void an_unseen_sender_delays_nobody(void **unused)
 {
     (void)unused;
@@ -521,7 +520,7 @@ static void an_unseen_sender_delays_nobody(void **unused)
             apart = looks[2] - looks[1];
     }
     assert_int_equal(looks[1] + looks[2], 2 * LOOKS);
-    assert_in_range(apart, 1, 25);
+    assert_in_range(apart, 0, 1);
     timeline_close(t);
     store_close(s);
 }
