@@ -98,6 +98,31 @@ static void result_follows_a_deletion(void **state)
     assert_non_null(break_find(*state, RAFT_T05));
 }
 
+/* s0 deletes index 5, but keeps its conflicting index 4. */
+static void deletes_too_little(struct facts *f)
+{
+    facts_append(f, 0, true, 4, 2, "lost 4");
+    facts_append(f, 0, true, 5, 2, "lost 5");
+    moves_elect(f, 1, 3, 3, 2, "2");
+    facts_received(f, 1, 0, 3, 3, 2, ENTRIES(E(3, "c"), E(3, "d")), 3);
+    moves_state(f, 0, RAFT_FACT_TRUNCATE, true, 4, 0);
+}
+
+static void result_is_older_than_half_a_deletion(void **state)
+{
+    deletes_too_little(*state);
+    acknowledges_old_end(*state, true);
+    assert_null(break_find(*state, RAFT_T10));
+}
+
+static void result_follows_an_append_after_the_conflict(void **state)
+{
+    deletes_too_little(*state);
+    facts_append(*state, 0, true, 5, 3, "d");
+    acknowledges_old_end(*state, true);
+    assert_non_null(break_find(*state, RAFT_T10));
+}
+
 static void deletes_late(struct facts *f, uint64_t last)
 {
     is_told_to_delete(f);
@@ -193,6 +218,8 @@ int main(void)
         FILES(new_heartbeats_show_a_leader),
         FILES(result_is_older_than_a_deletion),
         FILES(result_follows_a_deletion),
+        FILES(result_is_older_than_half_a_deletion),
+        FILES(result_follows_an_append_after_the_conflict),
         FILES(deletion_waits_for_the_disk),
         FILES(deletion_goes_too_far),
         MESSAGES(unread_message_ends_the_inference),

@@ -4,6 +4,7 @@
  *
  * The effects of one decision reach the disk and the network in any order. So each break is placed at the event that
  * received the message, which precedes all of them. */
+#include <assert.h>
 #include <string.h>
 
 #include "raft/rules/families.h"
@@ -430,14 +431,24 @@ static const struct raft_pending *accepted_wrongly(struct raft_node *n, const st
     return found;
 }
 
+/* The node has appended the last entry of the message since it arrived. So it accepted that message, whenever it made
+ * its result. */
+static bool has_taken_last_entry(struct raft_node *n, const struct raft_pending *p)
+{
+    assert(!p->snapshot);
+    const struct raft_variant *last = p->count ? p->entry[p->count - 1] : NULL;
+    const struct raft_slot *slot = last ? own_slot(n, last->index) : NULL;
+    return slot && slot->variant->term == last->term && slot->witness.order > p->at.order;
+}
+
 static void check_accepted(struct step *s, struct conflict *c, const struct raft_message *m)
 {
     struct raft_node *n = s->node;
-    if (m->term < n->heard || message_is_outdated(s) || conflict_is_open(n, c))
+    if (m->term < n->heard || conflict_is_open(n, c))
         return; /* a later leader may have changed the log since; an open conflict explains what follows */
 
     const struct raft_pending *p = accepted_wrongly(n, m);
-    if (!p || check_committed_before(s, p, m))
+    if (!p || (message_is_outdated(s) && !has_taken_last_entry(n, p)) || check_committed_before(s, p, m))
         return;
     if (is_inconsistent(n, p))
         report_inconsistent(s, p);
