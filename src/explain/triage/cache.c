@@ -5,6 +5,7 @@
  * run that came back as an artifact, or got its derived rows made anew, is known by that. */
 #include "triage/triage.h"
 
+#include <assert.h>
 #include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -287,6 +288,34 @@ void triage_cache_put(const char *cache, const struct triage_key *key, const str
     char content[PATH_MAX], fast[PATH_MAX];
     if (!result->is_provisional && entry_path(cache, key->content, content) && entry_path(cache, key->fast, fast))
         entry_write(cache, content, fast, result, count);
+}
+
+static void brief_put(const char *cache, const char *path, const struct triage_result *result)
+{
+    assert(*result->fingerprint);
+    struct triage_key key;
+    struct store *s = store_open(path, STORE_READ, &(struct drd_error){0});
+    const bool has_key = s && triage_key_store(&key, s);
+    store_close(s);
+    if (!has_key)
+        return;
+
+    struct triage_result brief = *result;
+    brief.is_brief = true;
+    triage_key_fast(&key, path);
+    consulted_begin(); /* The list stays empty: the entry repeats what the search has printed. */
+    triage_cache_put(cache, &key, &brief, 1);
+    consulted_end();
+}
+
+void triage_cache_put_brief(char **path, const struct triage_result *result, size_t paths)
+{
+    char cache[PATH_MAX];
+    if (!paths || !triage_cache_default(cache))
+        return;
+    for (size_t i = 0; i < paths; i++)
+        brief_put(cache, path[i], &result[i]);
+    triage_cache_prune(cache, time(NULL), TRIAGE_CACHE_NAMES);
 }
 
 /* --- texts: a checksum, then the text --- */

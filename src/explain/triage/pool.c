@@ -34,12 +34,18 @@ struct pool {
     bool locate;
 };
 
+/* How many of these cached results triage may use. */
+static size_t complete_count(const struct triage_result *result, size_t count)
+{
+    return count && result->is_brief ? 0 : count;
+}
+
 /* The results that the cache has for its content. `key` gets that, where it can be read. */
 static size_t cached(const struct pool *p, const char *path, struct store *s, struct triage_key *key, struct triage_result *out)
 {
     const bool has_key = triage_key_store(key, s);
     triage_key_fast(key, path);
-    return has_key && !p->locate ? triage_cache_find(p->cache, key, out, TRIAGE_FAILURES) : 0;
+    return has_key && !p->locate ? complete_count(out, triage_cache_find(p->cache, key, out, TRIAGE_FAILURES)) : 0;
 }
 
 static void work(void *context, int place, void *result)
@@ -151,7 +157,7 @@ bool triage_judge_all(struct triage *t, unsigned jobs, const char *cache, triage
     struct triage_result *result = xcalloc(TRIAGE_FAILURES, sizeof *result);
     for (size_t i = 0; i < t->runs; i++) {
         triage_key_fast(&key, t->run[i].path);
-        const size_t count = cache ? triage_cache_get(cache, &key, result, TRIAGE_FAILURES) : 0;
+        const size_t count = cache ? complete_count(result, triage_cache_get(cache, &key, result, TRIAGE_FAILURES)) : 0;
         t->run[i].cached = count > 0;
         if (count)
             triage_run_set(&t->run[i], result, count);

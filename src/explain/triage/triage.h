@@ -107,6 +107,7 @@ struct triage_result {
     bool is_data_race;                    /* the race detector reported the failure */
     bool is_cut_off;                      /* the test did not end; not known if `is_familiar` */
     bool is_familiar;                     /* it was not replayed for its moment and waits, and may lack aliases */
+    bool is_brief;                        /* a search found it with its own options and shortcuts; only drd ls uses it */
     bool is_by_source;                    /* its fingerprint depends on the text of its check */
     bool is_other;                        /* it is not the run's first result */
     bool has_others;                      /* the run has further failures */
@@ -264,6 +265,8 @@ struct worker_end;
 void triage_result_died(struct triage_result *out, const struct worker_end *end);
 /* Leaves the verdicts of these runs in the default cache, for drd ls. A failure only costs the verdict. */
 void triage_cache_fill(char **path, size_t paths);
+/* The same for runs that a search has judged. It stores each run's result as a brief one, and checks nothing. */
+void triage_cache_put_brief(char **path, const struct triage_result *result, size_t paths);
 /* The smallest run of each group once more, to say where in the program it was. */
 bool triage_locate(struct triage *t, unsigned jobs, const char *cache, struct drd_error *e);
 

@@ -256,6 +256,8 @@ static bool keep(struct search *s, const char *path, struct search_case *c, stru
     if (!c->has_error) /* This process would die of the same crash. */
         protocol_index_kept(to.path);
     memcpy(c->run, to.id, sizeof c->run);
+    if (s->options.kept && *s->judged->fingerprint)
+        s->options.kept(c->run, s->judged);
     return search_tag_run(s, c, to.path, e);
 }
 

@@ -109,6 +109,7 @@ struct search_options {
     bool keep_all, resume;
     const volatile int *stop; /* becomes nonzero: come to an end */
     bool (*accept)(void *context, const char *run, struct drd_error *e); /* NULL, or may refuse the first run */
+    void (*kept)(const char *run, const struct triage_result *result); /* NULL, or gets each finding that the store keeps */
     void (*progress)(void *context);
     void *context;
 };

@@ -8,17 +8,15 @@
 #include <string.h>
 
 #include "cli/service_command.h"
+#include "cli/verdicts.h"
 #include "doc/fold.h"
 #include "explore/simulator.h"
 #include "jvm/option.h"
 #include "probe/probe.h"
 #include "replay/allowance.h"
 #include "replay/confine.h"
-#include "runner/words.h"
 #include "store/own_probes.h"
-#include "store/refs.h"
 #include "store/states_option.h"
-#include "triage/triage.h"
 #include "util/guard.h"
 #include "util/installed.h"
 #include "util/secret.h"
@@ -256,29 +254,6 @@ static void java_lines_choose(const struct cmd_context *c)
         jvm_lines_enable(c->argv, &(struct drd_error){0});
 }
 
-static struct words judged; /* paths of runs */
-
-void cmd_judged_add(const char *run)
-{
-    char path[PATH_MAX];
-    if (*run && refs_resolve(run, path, NULL))
-        words_add(&judged, path);
-}
-
-/* A search judges a run briefly and under another name, and then adds to the run. So only the finished run can get the
- * verdict that drd explain would give. */
-static void verdicts_keep(void)
-{
-    signal(SIGINT, SIG_DFL); /* The answer is complete, and nothing is left to clean up. */
-    signal(SIGTERM, SIG_DFL);
-    fflush(NULL);
-    if (!own_probes_is_chosen() && !states_option_is_set(NULL)) { /* drd ls has neither option. */
-        own_probes_forget();
-        triage_cache_fill(judged.word, judged.count);
-    }
-    words_fini(&judged);
-}
-
 static int run(struct cmd_context *c)
 {
     c->json = common.json;
@@ -298,8 +273,8 @@ static int run(struct cmd_context *c)
     if (can_run)
         java_lines_choose(c);
     int code = can_run ? c->command->run(c) : cmd_failed(c);
-    if (judged.count && !c->error.exit_code && !stop && !tracer_interruption())
-        verdicts_keep();
+    if (!c->error.exit_code)
+        verdicts_keep(stop || tracer_interruption());
     wait_line_stop();
     if (tracer_interruption()) { /* Most analyses go on without the result of their replay. */
         code = 128 + tracer_interruption();

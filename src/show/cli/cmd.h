@@ -62,9 +62,6 @@ int cmd_main(int argc, char **argv);
 /* For a run function: the exit code of what stands in c->error. */
 int cmd_failed(struct cmd_context *c);
 
-/* The command has judged this run, so the run gets its verdict for drd ls when the command ends. Accepts "". */
-void cmd_judged_add(const char *run);
-
 /* From here on Ctrl-C and SIGTERM do not end the program: they make this nonzero. */
 const volatile int *cmd_catch_stop(void);
 

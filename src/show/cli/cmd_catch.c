@@ -13,6 +13,7 @@
 #include "cli/duration.h"
 #include "cli/keep_failure.h"
 #include "cli/service_command.h"
+#include "cli/verdicts.h"
 #include "doc/draw.h"
 #include "doc/fold.h"
 #include "store/fruitless.h"
@@ -292,7 +293,7 @@ static int run_catch(struct cmd_context *c)
     const int failure = *o.stop == SIGINT ? 128 + SIGINT : cmd_failed(c);
     const int code = is_good ? catch_exit(&s.catch) : failure;
     for (size_t i = 0; i < s.catch.failures; i++)
-        cmd_judged_add(s.catch.failure[i].run.path);
+        verdicts_add_run(s.catch.failure[i].run.path);
     catch_fini(&s.catch);
     runner_tests_fini(&s.tests);
     failed_fini(&s.failed);

@@ -13,6 +13,7 @@
 #include "cli/server_command.h"
 #include "cli/service_command.h"
 #include "cli/test_command.h"
+#include "cli/verdicts.h"
 #include "doc/escape.h"
 #include "explore/passing.h"
 #include "explore/search_plan.h"
@@ -220,13 +221,6 @@ static void store_note(const struct search *s)
             if (refs_resolve(s->group[i].run[k], path, NULL))
                 typed_write(path, s->options.typed, NULL, NULL);
 
-    /* The search saves the replay that a repeated or known failure of a test needs for its verdict. */
-    for (const struct search_group *g = s->group; s->groups && g < s->group + s->groups; g++) {
-        const bool needs_replay = g->least.kind == TRIAGE_CHECK || g->least.kind == TRIAGE_HANG;
-        for (size_t k = 0; k < g->kept; k++)
-            cmd_judged_add(!needs_replay || (!k && !g->known) ? g->run[k] : "");
-    }
-
     /* A search that ended at its first failure may have had no chance to pass. */
     const bool has_failed = refs_resolve("@", path, NULL) && is_kept(s, path);
     passing_choose(s->directory, has_failed ? path : NULL, search_has_found(s) || (s->count[TRIAGE_RULE] && search_failures(s)));
@@ -343,6 +337,7 @@ static int run_search(struct cmd_context *c, const struct known *baseline)
         .resume = resume,
         .stop = cmd_catch_stop(),
         .accept = check_first_run,
+        .kept = verdicts_add_result,
         .progress = show_progress,
         .context = &w};
     if (service_command()) {

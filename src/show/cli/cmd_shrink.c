@@ -9,6 +9,7 @@
 
 #include "cli/duration.h"
 #include "cli/plan_file.h"
+#include "cli/verdicts.h"
 #include "diagnose/diagnose.h"
 #include "doc/escape.h"
 #include "explore/lost_check.h"
@@ -350,8 +351,8 @@ static int run_shrink(struct cmd_context *c)
         plan_file_note_release(path);
     good = good && shrink_in(c, &from, target.path, scratch);
     if (good) {
-        cmd_judged_add(path);
-        cmd_judged_add(target.path);
+        verdicts_add_run(path);
+        verdicts_add_run(target.path);
     }
     if (*scratch)
         rmdir(scratch);

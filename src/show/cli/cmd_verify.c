@@ -13,6 +13,7 @@
 #include "cli/output.h"
 #include "cli/plan_file.h"
 #include "cli/service_command.h"
+#include "cli/verdicts.h"
 #include "explore/explore.h"
 #include "explore/lost_check.h"
 #include "jvm/option.h"
@@ -322,11 +323,11 @@ static bool cases_run(struct session *s, struct drd_error *e)
         struct verify_result *r = ARRAY_ADD(s->result, s->results);
         const double begun = monotonic_seconds();
         *r = (struct verify_result){.name = xstrdup(s->input.word[i])};
-        cmd_judged_add(s->is_run ? r->name : "");
+        verdicts_add_run(s->is_run ? r->name : "");
         const bool is_made = result_make(s, r);
-        cmd_judged_add(r->failure.run);
-        cmd_judged_add(r->other.run);
-        cmd_judged_add(r->remains.example.run);
+        verdicts_add_run(r->failure.run);
+        verdicts_add_run(r->other.run);
+        verdicts_add_run(r->remains.example.run);
         r->seconds = monotonic_seconds() - begun;
         progress_finish(&s->bar);
         if (!is_made)

@@ -64,8 +64,16 @@ expect 0 "$drd" ls
 has '^@passed .*  test passed  '
 [ "$(verdicts)" = none ] || wrong "a run that nobody checked has a verdict"
 DRD_STORE=$scratch/explored
-expect 1 "$drd" explore -j 1 --runs 1 -- sh -c 'echo FAIL: lost; exit 3'
+expect 1 "$drd" explore -j 1 --seeds 1..3 -- sh -c 'echo FAIL: lost; exit 3'
 [ "$(verdicts)" = check ] || wrong "explore leaves $(verdicts)"
+
+# These are the search's own results. Triage does not trust them, comes to the same ones, and then uses its own.
+listed() { "$drd" ls --json | jq -c '[.runs[] | [.verdict, .fingerprint, .nodes]]'; }
+cached() { "$drd" triage --json "$DRD_STORE" | jq -c '[.runs[].cached]'; }
+searched=$(listed)
+[ "$(cached)" = '[false,false,false]' ] || wrong "triage uses the brief results of a search"
+[ "$(listed)" = "$searched" ] || wrong "the search left $searched, and triage $(listed)"
+[ "$(cached)" = '[true,true,true]' ] || wrong "a brief result hides the result of triage"
 echo '# another file' >drd.probes
 [ "$(verdicts)" = none ] || wrong "a verdict outlasts its probe file"
 rm drd.probes
