@@ -15,7 +15,7 @@ static void walk(struct store *s)
 {
     struct trace_event event;
     struct drd_error e;
-    struct store_process *list = NULL;
+    const struct store_process *list = NULL;
     size_t count = 0;
     uint32_t process;
     uint64_t sequence, bytes;
@@ -35,7 +35,6 @@ static void walk(struct store *s)
         stream_copy(s, list[0].number, null, &bytes, &e);
         close(null);
     }
-    store_processes_free(list, count);
     store_check(s, NULL, NULL, &e);
 }
 

@@ -29,7 +29,7 @@ static const char *const types[] = {
 };
 
 struct processes {
-    struct store_process *list;
+    const struct store_process *list;
     size_t count;
 };
 
@@ -147,7 +147,6 @@ int main(int argc, char **argv)
     bool good = s && store_processes(s, &p.list, &p.count, &error) && protocol_walk(s, print_fact, &p, &error);
     if (!good && argc == 2)
         fprintf(stderr, "facts: %s\n", error.message);
-    store_processes_free(p.list, p.count);
     store_close(s);
     return !good;
 }

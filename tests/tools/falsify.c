@@ -122,7 +122,7 @@ static bool detach_first_chunks(struct store *s, const struct store_process *pro
 
 static int falsify(struct store *s, const char *node, struct search *search, struct drd_error *e)
 {
-    struct store_process *process;
+    const struct store_process *process;
     size_t count;
     if (!store_processes(s, &process, &count, e))
         return -1;
@@ -131,7 +131,6 @@ static int falsify(struct store *s, const char *node, struct search *search, str
         if (!done && !strcmp(process[i].node, node))
             done = falsify_process(s, &process[i], search, e);
     }
-    store_processes_free(process, count);
     return done;
 }
 

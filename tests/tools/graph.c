@@ -139,7 +139,7 @@ static bool graph_verify(const struct graph *g, struct graph_request r, struct d
 
 static bool request_read(struct graph_request *r, char **word, struct drd_error *e)
 {
-    struct store_process *all;
+    const struct store_process *all;
     r->store = store_open(word[0], STORE_READ, e);
     if (!r->store || !store_processes(r->store, &all, &r->processes, e))
         return false;
@@ -180,7 +180,6 @@ int main(int argc, char **argv)
         fprintf(stderr, "%s\n", e.message);
     graph_free(g);
     code_close(r.code);
-    store_processes_free((struct store_process *)r.process, r.processes);
     store_close(r.store);
     return !ok;
 }

@@ -13,7 +13,7 @@ int main(int argc, char **argv)
     }
 
     struct drd_error e = {0};
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     struct probe_summary summary;
     char *text = argv[2] ? textfile_read(argv[2], DRD_EXIT_USAGE, &e) : NULL;
     struct probe_request r = {store_open(argv[1], STORE_WRITE, &e), .name = argv[2], .text = text};
@@ -26,7 +26,6 @@ int main(int argc, char **argv)
     else
         fprintf(stderr, "probe_apply: %s\n", e.message);
 
-    store_processes_free(process, r.processes);
     store_close(r.store);
     free(text);
     return !is_applied;

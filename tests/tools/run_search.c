@@ -64,7 +64,7 @@ static void look_at_streams(struct store *s)
     size_t processes = 0;
     struct trace_event event;
     struct drd_error e;
-    if (!store_processes(s, &process, &processes, &e))
+    if (!store_processes_load(s, &process, &processes, &e))
         exit(2);
     for (size_t i = 0; i < processes; i++) {
         struct stream *stream = stream_open(s, process[i].number, &e);

@@ -38,7 +38,7 @@ static bool run_load(const char *path, struct run *r)
 {
     struct drd_error e = {0};
     struct store *s = store_open(path, STORE_READ, &e);
-    bool ok = s && store_processes(s, &r->process, &r->count, &e);
+    bool ok = s && store_processes_load(s, &r->process, &r->count, &e);
     r->stream = calloc(r->count + 1, sizeof *r->stream);
     for (size_t i = 0; ok && i < r->count; i++)
         ok = stream_load(s, r->process[i].number, &r->stream[i], &e);

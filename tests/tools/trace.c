@@ -278,7 +278,7 @@ static int trace(struct tracer *t, const char *mode, uint64_t event)
 
 int main(int argc, char **argv)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     struct tracer_options options = {.progress = fall_behind};
     size_t count = 0;
     uint64_t event = 0;
@@ -300,7 +300,6 @@ int main(int argc, char **argv)
     must(t ? tracer_stopped(t) : NULL);
     const int status = trace(t, argv[1], event);
     tracer_close(t);
-    store_processes_free(process, count);
     store_close(s);
     return status;
 }

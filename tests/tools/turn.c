@@ -79,7 +79,7 @@ static bool read_process(struct store *s, const struct store_process *p, struct 
 
 static bool read_run(struct store *s, struct question *q, struct drd_error *e)
 {
-    struct store_process *process;
+    const struct store_process *process;
     size_t count;
     bool ok = true;
     if (!store_processes(s, &process, &count, e))
@@ -87,7 +87,6 @@ static bool read_run(struct store *s, struct question *q, struct drd_error *e)
     for (size_t i = 0; i < count; i++) {
         ok = ok && read_process(s, &process[i], q, e);
     }
-    store_processes_free(process, count);
     return ok;
 }
 

@@ -101,14 +101,13 @@ int64_t built_renewed(const char *program)
 
 static bool programs_add(struct buffer *all, const char *path)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     struct store *s = store_open(path, STORE_READ, NULL);
     const bool is_read = s && store_processes(s, &process, &count, NULL);
     for (size_t i = 0; i < count; i++)
         if (process[i].exe)
             buffer_add(all, process[i].exe, strlen(process[i].exe));
-    store_processes_free(process, count);
     store_close(s);
     return is_read;
 }

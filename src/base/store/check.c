@@ -146,7 +146,7 @@ static void check_state(struct check *c)
 int store_check(struct store *s, void (*report)(void *context, const char *finding), void *context, struct drd_error *e)
 {
     struct check c = {s, report, context, 0};
-    struct store_process *list = NULL;
+    const struct store_process *list = NULL;
     size_t count = 0;
     struct drd_error failure;
     if (!check_pages(&c, e))
@@ -158,7 +158,6 @@ int store_check(struct store *s, void (*report)(void *context, const char *findi
         found(&c, "%s", failure.message);
     for (size_t i = 0; i < count; i++)
         check_stream(&c, &list[i]);
-    store_processes_free(list, count);
     check_payloads(&c);
     check_packed(&c);
     return c.findings;

@@ -152,7 +152,7 @@ bool commit_may_build(const char *path)
 /* Collects the keys of the project's programs and libraries, each after a byte with its length. */
 static void builds_read(struct store *s, struct buffer *out)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     store_processes(s, &process, &count, NULL);
     for (const struct store_process *p = process; p < process + count; p++) {
@@ -169,7 +169,6 @@ static void builds_read(struct store *s, struct buffer *out)
         }
         stream_close(st);
     }
-    store_processes_free(process, count);
 }
 
 static bool has_programs_of(struct store *s, struct store *parent)

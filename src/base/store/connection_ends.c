@@ -5,7 +5,7 @@
 
 static void ends_read(struct store *s)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     s->knows_ends = true;
     s->has_all_ends = store_processes(s, &process, &count, NULL);
@@ -20,7 +20,6 @@ static void ends_read(struct store *s)
         s->has_all_ends = more == 0;
         stream_close(stream);
     }
-    store_processes_free(process, count);
 }
 
 bool store_may_have_end(struct store *s, uint64_t end_key)

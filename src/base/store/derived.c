@@ -162,7 +162,7 @@ struct derived *derived_open(struct store *s, enum derived_kind kind)
 {
     static const char next[] = "SELECT block, data FROM derived WHERE kind = ?1 AND process = ?2 AND block > ?3"
                                " ORDER BY block LIMIT 1";
-    struct store_process *process;
+    const struct store_process *process;
     size_t count;
     if (!derived_any(s) || !store_processes(s, &process, &count, NULL))
         return NULL;
@@ -172,7 +172,6 @@ struct derived *derived_open(struct store *s, enum derived_kind kind)
     d->lane = xcalloc(d->lanes, sizeof *d->lane);
     d->next = store_prepare(s, next, NULL);
     sqlite3_bind_int(d->next, 1, kind);
-    store_processes_free(process, count);
     return d;
 }
 

@@ -54,7 +54,7 @@ static bool find_in(const struct store_process *list, size_t count, const char *
 
 bool event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence, struct drd_error *e)
 {
-    struct store_process *list;
+    const struct store_process *list;
     size_t count;
     uint64_t number;
     const char *at = strrchr(name, '@');
@@ -62,7 +62,5 @@ bool event_find(struct store *s, const char *name, uint32_t *process, uint64_t *
         return error_set(e, DRD_EXIT_FATAL, "%s: not an event; expected NODE@NUMBER, such as n2@4711", name);
     if (!store_processes(s, &list, &count, e))
         return false;
-    bool found = find_in(list, count, name, (size_t)(at - name), number, process, sequence, e);
-    store_processes_free(list, count);
-    return found;
+    return find_in(list, count, name, (size_t)(at - name), number, process, sequence, e);
 }

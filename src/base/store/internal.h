@@ -61,6 +61,8 @@ struct store {
     bool hides_derived;                 /* derived.c */
     uint64_t held_since;                /* store_hold, ns; 0: it is not held */
     struct page_list pages;             /* live.c */
+    struct loaded_run *loaded;          /* run.c: the latest; NULL: none yet */
+    bool is_reader;                     /* It changes neither the processes nor their streams. */
 };
 
 /* The statement, ready for binding; NULL on failure. Callers reset it when done. */
@@ -74,6 +76,8 @@ bool store_failed(struct store *s, struct drd_error *e);
 bool store_execute(struct store *s, const char *sql, struct drd_error *e);
 /* Where the file is held for long: between two pieces that are read. */
 void store_let_in(struct store *s);
+
+void runs_unload(struct store *s); /* run.c */
 
 /* connection_ends.c. False: no recorded process has this end of a connection (connection_end_key). */
 bool store_may_have_end(struct store *s, uint64_t end_key);

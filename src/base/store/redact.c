@@ -18,7 +18,7 @@ bool redact_key_make(struct redact_key *key, struct store *run, struct drd_error
     struct store_process *process = NULL;
     size_t count = 0;
     struct sha256_ctx hash;
-    bool ok = store_processes(run, &process, &count, e);
+    bool ok = store_processes_load(run, &process, &count, e);
     sha256_init(&hash);
     for (size_t i = 0; i < count; i++) {
         struct trace_event start;
@@ -233,7 +233,7 @@ bool redact_streams(struct store *run, struct store *out, const struct redact_ke
 {
     struct store_process *process = NULL;
     size_t count = 0;
-    bool ok = store_processes(run, &process, &count, e);
+    bool ok = store_processes_load(run, &process, &count, e);
     for (size_t i = 0; i < count; i++)
         ok = ok && redact_stream(run, out, key, &process[i], e) && store_process_put(out, &process[i], e);
     store_processes_free(process, count);

@@ -128,6 +128,7 @@ void store_close(struct store *s)
 {
     if (!s)
         return;
+    runs_unload(s);
     store_sweep(s);
     for (int i = 0; i < ST_COUNT; i++)
         sqlite3_finalize(s->statement[i]);
@@ -347,6 +348,7 @@ struct store *store_open(const char *path, enum store_mode mode, struct drd_erro
         return NULL;
     /* Also to read: what a killed recorder left half-written is rolled back first. SQLite falls back to reading alone. */
     bool ok = open_file(s, e) && store_attach(s, live_file_of(path), SQLITE_OPEN_READWRITE, e);
+    s->is_reader = mode == STORE_READ;
     if (ok && mode == STORE_READ)
         ok = store_execute(s, "PRAGMA query_only=1", e);
     if (ok && mode == STORE_WRITE && sqlite3_db_readonly(s->db, "main"))
@@ -618,7 +620,7 @@ static struct store_process *process_grow(struct store_process **list, size_t co
     return more ? (*list = more) + count : NULL;
 }
 
-bool store_processes(struct store *s, struct store_process **out, size_t *count, struct drd_error *e)
+bool store_processes_load(struct store *s, struct store_process **out, size_t *count, struct drd_error *e)
 {
     struct store_process *list = NULL, *p;
     const struct host *host;

@@ -90,9 +90,11 @@ uint64_t store_processes_begin(const struct store_process *list, size_t count);
 /* Nobody gave it a name (DRD_NODE): mostly a program that a test needs beside its nodes. */
 bool store_process_is_helper(const struct store_process *p);
 bool store_process_put(struct store *s, const struct store_process *p, struct drd_error *e); /* insert or replace */
-/* All processes in order of number. *out goes back with store_processes_free. */
-bool store_processes(struct store *s, struct store_process **out, size_t *count, struct drd_error *e);
+/* All rows, in order of number, for code that changes them or outlives the store. Readers ask run_of (store/run.h). */
+bool store_processes_load(struct store *s, struct store_process **out, size_t *count, struct drd_error *e);
 void store_processes_free(struct store_process *list, size_t count);
+/* The processes of run_of (store/run.h). The store owns them. */
+bool store_processes(struct store *s, const struct store_process **out, size_t *count, struct drd_error *e);
 
 /* Append the next piece of a process's stream: whole records, `state` as it was before the first of them. Large bins
  * are moved to table payload, the rest sorted into columns, compressed and checksummed. */

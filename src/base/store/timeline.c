@@ -9,6 +9,7 @@
 
 #include "store/causal.h"
 #include "store/internal.h"
+#include "store/run.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/heap.h"
@@ -29,7 +30,7 @@ struct lane {
 
 struct timeline {
     struct store *store;
-    struct store_process *process; /* sorted by start and number */
+    struct store_process *process; /* sorted by start and number; the strings are the run's */
     size_t count, next;            /* next: first not yet opened */
     struct lane **heap;            /* binary heap, earliest first */
     size_t size;
@@ -105,12 +106,13 @@ static bool lane_open(struct timeline *t, const struct store_process *p, struct 
 
 struct timeline *timeline_open(struct store *s, struct drd_error *e)
 {
+    const struct run *run = run_of(s, e);
+    if (!run)
+        return NULL;
     struct timeline *t = xcalloc(1, sizeof *t);
     t->store = s;
-    if (!store_processes(s, &t->process, &t->count, e)) {
-        free(t);
-        return NULL;
-    }
+    t->count = run->processes;
+    t->process = run->processes ? xmemdup(run->process, run->processes * sizeof *run->process) : NULL;
     t->heap = xcalloc(t->count, sizeof *t->heap);
     t->held = xcalloc(t->count, sizeof *t->held);
     t->causal = causal_create();
@@ -129,7 +131,7 @@ void timeline_close(struct timeline *t)
     while (t->held_count)
         lane_destroy(t->held[--t->held_count]);
     causal_destroy(t->causal);
-    store_processes_free(t->process, t->count);
+    free(t->process);
     free(t->heap);
     free(t->held);
     free(t);

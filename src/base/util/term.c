@@ -152,9 +152,18 @@ static void progress_log(struct progress *p, uint64_t done, uint64_t total)
             (unsigned long long)((time - p->started) / SECOND));
 }
 
+static bool is_progress_hushed;
+
+bool progress_hush(bool is_hushed)
+{
+    const bool was_hushed = is_progress_hushed;
+    is_progress_hushed = is_hushed;
+    return was_hushed;
+}
+
 void progress_step(struct progress *p, uint64_t done, uint64_t total)
 {
-    if (wait_line_name(p->what))
+    if (is_progress_hushed || wait_line_name(p->what))
         return;
     if (p->silent && p->has_lines)
         progress_log(p, done, total);

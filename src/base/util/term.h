@@ -42,5 +42,7 @@ struct progress {
 void progress_step(struct progress *p, uint64_t done, uint64_t total);
 void progress_report(void *progress, uint64_t done, uint64_t total); /* the same as a callback */
 void progress_finish(struct progress *p); /* takes the bar away */
+/* While this is set, no progress is shown. Returns the earlier setting. */
+bool progress_hush(bool is_hushed);
 
 #endif

@@ -138,8 +138,8 @@ void account_json(const struct explanation *x, struct json_writer *j)
     jw_end(j);
     account_race_json(a, j);
     if (a->exits && a->exits->count)
-        exit_groups_json(
-            a->exits, &(struct conclusion_run){.process = a->verdict->process, .processes = a->verdict->processes}, j);
+        exit_groups_json(a->exits, &(struct run){.process = a->verdict->process, .processes = a->verdict->processes},
+                         j);
     put_answers(j, a);
     put_passing(j, &a->passing);
     jw_key(j, "timeline");

@@ -108,7 +108,7 @@ static void repeats_drop(struct doc *d)
 
 /* ---- the rows that name places ---- */
 
-static void failure_rows_make(struct explanation *x, const struct conclusion_run *run)
+static void failure_rows_make(struct explanation *x, const struct run *run)
 {
     const struct account *a = x->account;
     const struct verdict *v = x->verdict;
@@ -149,7 +149,7 @@ static void wait_rows_make(struct explanation *x)
 }
 
 /* JSON lists the places in the order in which this function asks for them. */
-static void places_read(struct explanation *x, struct verdict *v, const struct conclusion_run *run, bool may_read)
+static void places_read(struct explanation *x, struct verdict *v, const struct run *run, bool may_read)
 {
     failure_rows_make(x, run);
     const bool has_difference = v->states && v->states->count;
@@ -170,12 +170,6 @@ static void places_read(struct explanation *x, struct verdict *v, const struct c
     repeats_drop(&x->failure);
 }
 
-unsigned explanation_parts(bool may_replay)
-{
-    const unsigned recorded = CONCLUSION_INPUTS | CONCLUSION_ACCOUNT | CONCLUSION_PASSING;
-    return may_replay ? recorded | CONCLUSION_SOURCE | CONCLUSION_READS : recorded;
-}
-
 static void cuts_read(struct verdict *v)
 {
     struct drd_error why;
@@ -187,26 +181,43 @@ static void cuts_read(struct verdict *v)
     verdict_gap_add(v, GAP_ANSWER_CUT_SHORT, "this answer is incomplete: %s", why.message);
 }
 
-bool explanation_read(struct explanation *x, struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
-                      struct drd_error *e)
+enum lead_time : uint8_t { LEAD_AT_ONCE, LEAD_LATER };
+
+static bool read_with(struct explanation *x, struct conclusion *c, const struct run *run,
+                      const struct conclusion_request *request, enum lead_time lead, struct drd_error *e)
 {
-    assert(wanted & CONCLUSION_ACCOUNT);
-    if (!conclusion_read(c, run, wanted, e))
+    assert(request->purpose >= FOR_ACCOUNT);
+    if (!conclusion_read(c, run, request, e))
         return false;
 
     struct verdict *v = &c->verdict;
+    const bool has_replays = request->purpose >= FOR_STACKS;
+    if (has_replays && (lead == LEAD_AT_ONCE || !states_lead_is_due(c, run)))
+        states_lead_add(c, run);
     *x = (struct explanation){.verdict = v, .account = v->account, .is_redacted = redact_is(run->store)};
     /* After the memory limit, a replay would need that memory again. */
-    places_read(x, v, run, (wanted & CONCLUSION_SOURCE) && !v->exhaustion);
-    repeats_read(x, run, (wanted & CONCLUSION_SOURCE) && !v->exhaustion);
+    places_read(x, v, run, has_replays && !v->exhaustion);
+    repeats_read(x, run, has_replays && !v->exhaustion);
     cuts_read(v);
     return true;
 }
 
-void explanation_add_lead(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+bool explanation_read(struct explanation *x, struct conclusion *c, const struct run *run,
+                      const struct conclusion_request *request, struct drd_error *e)
+{
+    return read_with(x, c, run, request, LEAD_AT_ONCE, e);
+}
+
+bool explanation_read_first(struct explanation *x, struct conclusion *c, const struct run *run,
+                            const struct conclusion_request *request, struct drd_error *e)
+{
+    return read_with(x, c, run, request, LEAD_LATER, e);
+}
+
+void explanation_add_lead(struct conclusion *c, const struct run *run)
 {
     struct verdict *v = &c->verdict;
-    states_conclude(c, run, wanted & ~(unsigned)CONCLUSION_NO_LEAD);
+    states_lead_add(c, run);
     assert(!states_are_verdict(v));
     if (v->states && v->states->count && !v->exhaustion) {
         difference_want(v);

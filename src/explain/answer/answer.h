@@ -2,19 +2,21 @@
 #ifndef DRD_ANSWER_ANSWER_H
 #define DRD_ANSWER_ANSWER_H
 
+#include "conclude/conclude.h"
 #include "doc/draw.h"
 #include "screen/diagnostic.h"
 #include "sections/explanation.h"
-#include "verdict/conclusion.h"
 
-/* The parts of a conclusion that an explanation needs. All formats ask for the same, so they get the same subject. */
-unsigned explanation_parts(bool may_replay);
-/* Calls conclusion_read, and reads the source lines that the explanation shows. False: the run is damaged, and nothing
- * needs to be closed. Otherwise the caller closes `x`, and then `c`. */
-bool explanation_read(struct explanation *x, struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
-                      struct drd_error *e);
-/* Makes the comparison that states_lead_is_due has announced. It changes neither the failure nor its cause. */
-void explanation_add_lead(struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
+/* Calls conclusion_read, compares the nodes' data, and reads the source lines that the explanation shows. The purpose
+ * is FOR_ACCOUNT or more. False: the run is damaged, and nothing needs to be closed. Otherwise the caller closes `x`,
+ * and then `c`. */
+bool explanation_read(struct explanation *x, struct conclusion *c, const struct run *run,
+                      const struct conclusion_request *request, struct drd_error *e);
+/* The same, but a comparison for which states_lead_is_due is left to explanation_add_lead. That changes neither the
+ * failure nor its cause. */
+bool explanation_read_first(struct explanation *x, struct conclusion *c, const struct run *run,
+                            const struct conclusion_request *request, struct drd_error *e);
+void explanation_add_lead(struct conclusion *c, const struct run *run);
 void explanation_fini(struct explanation *x);
 
 /* first_screen.c. `replays` says whether the run can be repeated. The result fits the screen. False: the run has
@@ -25,7 +27,7 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
 bool diagnostic_make_addition(struct diagnostic *d, const struct explanation *x, bool replays, bool was_cut_short);
 /* As diagnostic_make, for a run that is not open. It reads the run as `drd explain` does. False: the run has
  * nothing to report, or cannot be read. `d` is then empty. */
-bool diagnostic_read(struct diagnostic *d, const char *path, const char *run);
+bool diagnostic_read(struct diagnostic *d, const char *path, const char *name);
 
 /* The parts of a first screen that outcome_text.c shares. `probes_matter` says whether the answer rests on what they
  * read.

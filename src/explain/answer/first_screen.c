@@ -371,26 +371,19 @@ bool diagnostic_make_addition(struct diagnostic *d, const struct explanation *x,
     return d->notes != 0;
 }
 
-bool diagnostic_read(struct diagnostic *d, const char *path, const char *run)
+bool diagnostic_read(struct diagnostic *d, const char *path, const char *name)
 {
-    struct store *s = store_open(path, STORE_READ, NULL);
-    struct store_process *process = NULL;
-    size_t count = 0;
-    const bool is_open = s && store_processes(s, &process, &count, NULL);
-    const struct conclusion_run whole = {s, process, count, NULL};
-
+    RUN_SCOPED *run = run_open(path, NULL);
     struct conclusion c;
     struct explanation x;
     bool is_made = false;
-    if (is_open && explanation_read(&x, &c, &whole, explanation_parts(true) | CONCLUSION_NO_ALIASES, NULL)) {
-        x.run = run;
-        is_made = diagnostic_make(d, &x, reproduce_is_possible(&c.verdict, s, NULL));
+    if (run && explanation_read(&x, &c, run, &(struct conclusion_request){.purpose = FOR_ANSWER}, NULL)) {
+        x.run = name;
+        is_made = diagnostic_make(d, &x, reproduce_is_possible(&c.verdict, run->store, NULL));
         explanation_fini(&x);
         conclusion_fini(&c);
     }
     if (!is_made)
         memset(d, 0, sizeof *d);
-    store_processes_free(process, count);
-    store_close(s);
     return is_made;
 }

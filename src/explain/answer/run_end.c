@@ -41,7 +41,7 @@ static bool bytes_are(struct trace_bytes bytes, const char *text)
 }
 
 /* The recorder's own stream has the faults, also in a redacted run. */
-static bool is_killed_by_fault(const struct conclusion *c, const struct conclusion_run *run)
+static bool is_killed_by_fault(const struct conclusion *c, const struct run *run)
 {
     const struct failure_ending *command = &c->failure.command;
     const struct store_process *p = store_process_find(run->process, run->processes, command->process);
@@ -60,7 +60,7 @@ static bool is_killed_by_fault(const struct conclusion *c, const struct conclusi
 }
 
 /* Returns false if the command ended by itself, or hung. */
-static bool interruption_read(struct run_end *end, const struct conclusion *c, const struct conclusion_run *run)
+static bool interruption_read(struct run_end *end, const struct conclusion *c, const struct run *run)
 {
     struct store *s = run->store;
     const bool is_unfit =
@@ -94,7 +94,7 @@ static bool interruption_read(struct run_end *end, const struct conclusion *c, c
 /* ---- traits ---- */
 
 /* Many programs begin a message with their own name, which two builds need not share. */
-static const char *without_program(const struct conclusion_run *run, const struct failure_item *item)
+static const char *without_program(const struct run *run, const struct failure_item *item)
 {
     const struct store_process *p = store_process_find(run->process, run->processes, item->process);
     char *first = xstrndup(item->message, strcspn(item->message, ": "));
@@ -109,7 +109,7 @@ static bool is_placed_by_chance(const struct failure_item *item)
 }
 
 /* A fingerprint would not do: it may hold the program's name, a line, or a cause that only one run shows. */
-static uint64_t item_key(const struct conclusion_run *run, const struct failure_item *item)
+static uint64_t item_key(const struct run *run, const struct failure_item *item)
 {
     char words[PHRASE_MAX];
     const uint64_t test = map_text_key(item->test);
@@ -134,7 +134,7 @@ static void place_weigh(struct run_end *end, const struct replay_frame *at)
 }
 
 /* Tests may fail in any order, and more than once. */
-static void items_weigh(struct run_end *end, const struct conclusion_run *run, const struct failure *f,
+static void items_weigh(struct run_end *end, const struct run *run, const struct failure *f,
                         const struct failure_item *shown)
 {
     struct map seen = {0};
@@ -161,8 +161,7 @@ static bool has_deadlock(const struct conclusion *c)
 }
 
 /* Only a crash that printed no line of the project is worth a replay. */
-static void place_find(struct run_end *end, struct account *a, const struct conclusion *c,
-                       const struct conclusion_run *run)
+static void place_find(struct run_end *end, struct account *a, const struct conclusion *c, const struct run *run)
 {
     const struct failure_item *item = a->item;
     struct replay_frame at = item ? replay_frame_at(item->function, item->file, item->line) : (struct replay_frame){0};
@@ -199,7 +198,7 @@ static void item_describe(struct run_end *end, const struct failure *f, const st
 }
 
 /* For a failure without an error message. Returns whether the last line of output may be its reason. */
-static bool status_describe(struct run_end *end, const struct conclusion *c, const struct conclusion_run *run)
+static bool status_describe(struct run_end *end, const struct conclusion *c, const struct run *run)
 {
     char signal[TEXT_MAX];
     const struct failure_ending *command = &c->failure.command;
@@ -227,7 +226,7 @@ static bool status_describe(struct run_end *end, const struct conclusion *c, con
 }
 
 /* The last output may be the log of a node that did not fail, or a digest in a redacted run. */
-static bool is_chatter(const struct failure_item *item, const struct conclusion *c, const struct conclusion_run *run)
+static bool is_chatter(const struct failure_item *item, const struct conclusion *c, const struct run *run)
 {
     const struct store_process *p = store_process_find(run->process, run->processes, item->process);
     if (!p || !store_has(run->store, STORE_STREAMS))
@@ -236,8 +235,7 @@ static bool is_chatter(const struct failure_item *item, const struct conclusion 
     return item->kind == FAILURE_LAST_LINE && !store_process_is_helper(p) && !has_failed;
 }
 
-static void failure_describe(struct run_end *end, struct account *a, const struct conclusion *c,
-                             const struct conclusion_run *run)
+static void failure_describe(struct run_end *end, struct account *a, const struct conclusion *c, const struct run *run)
 {
     const struct failure_item *item = a->item;
     const bool has_error = item && *item->message && account_is_telling(a);
@@ -295,10 +293,10 @@ static void finding_describe(struct run_end *end, const struct conclusion *c)
     }
 }
 
-void run_end_read(struct run_end *end, struct conclusion *c, const struct conclusion_run *run)
+void run_end_read(struct run_end *end, struct conclusion *c, const struct run *run)
 {
     *end = (struct run_end){0};
-    struct account *a = account_make(c, run, 0);
+    struct account *a = account_of_item(c, run);
     const bool is_interrupted = interruption_read(end, c, run);
     const bool has_error = account_is_telling(a) && *a->item->message;
     const bool had_failed = has_error || c->crashed || has_deadlock(c);

@@ -35,7 +35,7 @@ struct run_end {
 
 extern const char *const run_end_kind_names[]; /* for JSON */
 
-void run_end_read(struct run_end *end, struct conclusion *c, const struct conclusion_run *run);
+void run_end_read(struct run_end *end, struct conclusion *c, const struct run *run);
 /* Whether the outcomes are known to differ: only one run failed or was stopped, or they failed in different ways. */
 bool run_ends_differ(const struct run_end *a, const struct run_end *b, bool is_same_build);
 

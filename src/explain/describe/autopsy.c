@@ -206,7 +206,7 @@ static void autopsy_title(const struct verdict *v, char out[DIAGNOSTIC_TEXT])
     text_copy(v->autopsy->headline, out, DIAGNOSTIC_TEXT);
 }
 
-static void autopsy_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+static void autopsy_summary(struct summary *out, const struct conclusion *c, const struct run *run)
 {
     (void)run;
     const struct autopsy_report *r = c->verdict.autopsy;

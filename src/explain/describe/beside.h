@@ -20,9 +20,9 @@ void command_sections(struct doc *d, const struct explanation *x);
 size_t failure_details(const struct explanation *x);
 const struct excerpt *failure_excerpt(const struct verdict *v, enum excerpt_role role, unsigned line); /* may be NULL */
 /* `item` may be NULL. */
-void check_summarize(struct summary *out, const struct conclusion *c, const struct conclusion_run *run,
+void check_summarize(struct summary *out, const struct conclusion *c, const struct run *run,
                      const struct failure_item *item, bool is_after_tests);
-void summary_stop_at_item(struct summary *out, const struct conclusion_run *run, const struct failure_item *item);
+void summary_stop_at_item(struct summary *out, const struct run *run, const struct failure_item *item);
 
 /* clue.c. With `follows_stalls`, the first function leaves out the clues that stall_sections has added. */
 void clue_sections(struct doc *d, const struct explanation *x, bool follows_stalls);
@@ -100,6 +100,6 @@ void possible_sections(struct doc *d, const struct verdict *v);
 void violation_summarize(struct summary *out, const struct verdict *v);
 
 /* crash.c */
-void crash_site_summarize(struct summary *out, const struct conclusion *c, const struct conclusion_run *run);
+void crash_site_summarize(struct summary *out, const struct conclusion *c, const struct run *run);
 
 #endif

@@ -370,7 +370,7 @@ void command_sections(struct doc *d, const struct explanation *x)
 
 /* ---- the summary ---- */
 
-void summary_stop_at_item(struct summary *out, const struct conclusion_run *run, const struct failure_item *item)
+void summary_stop_at_item(struct summary *out, const struct run *run, const struct failure_item *item)
 {
     for (const struct store_process *p = run->process; p < run->process + run->processes; p++) {
         if (p->number == item->process && *p->node) {
@@ -380,7 +380,7 @@ void summary_stop_at_item(struct summary *out, const struct conclusion_run *run,
     }
 }
 
-void check_summarize(struct summary *out, const struct conclusion *c, const struct conclusion_run *run,
+void check_summarize(struct summary *out, const struct conclusion *c, const struct run *run,
                      const struct failure_item *item, bool is_after_tests)
 {
     const char *said = item ? item->message : c->said;
@@ -411,7 +411,7 @@ void check_summarize(struct summary *out, const struct conclusion *c, const stru
         snprintf(out->cause, sizeof out->cause, "possibly: %s", blocked);
 }
 
-static void check_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+static void check_summary(struct summary *out, const struct conclusion *c, const struct run *run)
 {
     out->word = "failed";
     const bool is_of_test = c->item && *c->item->test;

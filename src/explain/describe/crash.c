@@ -5,7 +5,7 @@
 #include "util/text.h"
 #include "verdict/ends.h"
 
-void crash_site_summarize(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+void crash_site_summarize(struct summary *out, const struct conclusion *c, const struct run *run)
 {
     const struct crash_site *site = &c->crash_site;
     const struct store_process *p = store_process_find(run->process, run->processes, site->process);
@@ -24,7 +24,7 @@ void crash_site_summarize(struct summary *out, const struct conclusion *c, const
     event_name(p, *site->message ? site->message_event : p->events - 1, out->event, sizeof out->event);
 }
 
-static void crash_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+static void crash_summary(struct summary *out, const struct conclusion *c, const struct run *run)
 {
     out->word = "failed (crash)";
     if (c->crash_site.process) {

@@ -86,7 +86,7 @@ void deadlock_sections(struct doc *d, struct explanation *x)
     }
 }
 
-static void deadlock_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+static void deadlock_summary(struct summary *out, const struct conclusion *c, const struct run *run)
 {
     (void)run;
     const struct hang *h = c->verdict.hangs->deadlock;

@@ -24,7 +24,7 @@ struct describer {
     bool may_need_delays; /* Delays and reruns that showed no cause are named beside it. */
 
     /* For a claim that can be the failure. Only `summary` is required. */
-    void (*summary)(struct summary *out, const struct conclusion *c, const struct conclusion_run *run);
+    void (*summary)(struct summary *out, const struct conclusion *c, const struct run *run);
     /* Adds the failure below its cause, or as the title (default: diagnostic_add_failure). */
     void (*failure)(struct diagnostic *d, const struct explanation *x);
     /* What follows the first screen (default: command_sections). */

@@ -431,7 +431,7 @@ void difference_summarize(struct summary *out, const struct states_difference *d
     text_copy(culprit->event, out->event, sizeof out->event);
 }
 
-static void difference_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+static void difference_summary(struct summary *out, const struct conclusion *c, const struct run *run)
 {
     (void)run;
     out->word = "violated";

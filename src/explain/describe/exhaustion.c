@@ -14,7 +14,7 @@ static void exhaustion_screen(struct diagnostic *d, const struct explanation *x,
     d->stop_label = found->process ? "stop at the allocation" : NULL;
 }
 
-static void exhaustion_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+static void exhaustion_summary(struct summary *out, const struct conclusion *c, const struct run *run)
 {
     out->word = "failed (crash)";
     exhaustion_title(c->verdict.exhaustion, out->title, sizeof out->title);

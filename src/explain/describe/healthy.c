@@ -122,7 +122,7 @@ static const char *healthy_word(const struct conclusion *c)
     return has_cluster(v) || c->failure.command.end == FAILURE_END_UNKNOWN ? "unknown" : "passed";
 }
 
-static void healthy_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+static void healthy_summary(struct summary *out, const struct conclusion *c, const struct run *run)
 {
     (void)run;
     out->word = healthy_word(c);

@@ -95,7 +95,7 @@ void promise_json(const struct promise *p, const struct diagnostic *d, struct js
     jw_end(j);
 }
 
-static void promise_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+static void promise_summary(struct summary *out, const struct conclusion *c, const struct run *run)
 {
     const struct promise *p = c->verdict.promise;
     out->word = "promise broken";

@@ -82,7 +82,7 @@ void break_summarize(struct summary *out, const struct verdict *v, const struct 
     summary_stop_at(out, v, &b->at);
 }
 
-static void rule_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+static void rule_summary(struct summary *out, const struct conclusion *c, const struct run *run)
 {
     (void)run;
     const struct raft_break *b = c->verdict.cause.rule_break;

@@ -287,7 +287,7 @@ static const char *stall_word(const struct stall *s)
     }
 }
 
-static void stall_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+static void stall_summary(struct summary *out, const struct conclusion *c, const struct run *run)
 {
     const struct stall *s = stalls_failure(c->verdict.stalls);
     out->word = stall_word(s);

@@ -192,7 +192,7 @@ void violation_summarize(struct summary *out, const struct verdict *v)
     }
 }
 
-static void violation_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+static void violation_summary(struct summary *out, const struct conclusion *c, const struct run *run)
 {
     (void)run;
     out->word = c->kind == CONCLUSION_POSSIBLE ? "possible" : "violated";

@@ -107,7 +107,7 @@ static bool shows_sender(struct store *store, const struct flow_at *at)
            site == SITE_SOCKET_WRITE;
 }
 
-static void frames_read(struct repeat_row *row, const struct conclusion_run *run)
+static void frames_read(struct repeat_row *row, const struct run *run)
 {
     struct replay_frame frame[FRAMES_MAX];
     struct drd_error ignored = {0};
@@ -123,7 +123,7 @@ static void frames_read(struct repeat_row *row, const struct conclusion_run *run
         row->frames = 0;
 }
 
-void repeats_read(struct explanation *x, const struct conclusion_run *run, bool may_replay)
+void repeats_read(struct explanation *x, const struct run *run, bool may_replay)
 {
     const struct verdict *v = x->verdict;
     if (!v->model || !(v->last_steps || v->hangs))

@@ -27,7 +27,7 @@ struct repeats {
 };
 
 /* Makes x->repeats for a run that failed or stalled. With `may_replay`, up to two replays find the lines that send. */
-void repeats_read(struct explanation *x, const struct conclusion_run *run, bool may_replay);
+void repeats_read(struct explanation *x, const struct run *run, bool may_replay);
 void repeats_of_messages(struct repeats *out, const struct verdict *v); /* repeats_messages.c */
 /* NULL if there is no room. */
 struct repeat_row *repeat_row_add(struct repeats *all, const char *name, enum diagnostic_need need, uint64_t count,

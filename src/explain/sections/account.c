@@ -68,7 +68,7 @@ void failure_source_section(struct doc *d, const struct account *a)
 /* ---- panics ---- */
 
 /* "0.503 s  thread 'main' panicked at log.rs:12: no commit" */
-static void panic_say(struct doc *d, const struct account_panic *p, const struct conclusion_run *run)
+static void panic_say(struct doc *d, const struct account_panic *p, const struct run *run)
 {
     const struct rust_panic *seen = &p->replayed;
     char event[CLAIM_EVENT] = "", time[TEXT_MAX] = "";
@@ -85,7 +85,7 @@ static void panic_say(struct doc *d, const struct account_panic *p, const struct
                 text_base_name(seen->file), seen->line, *seen->message ? ": " : "", seen->message);
 }
 
-void panics_section(struct doc *d, const struct account *a, const struct conclusion_run *run)
+void panics_section(struct doc *d, const struct account *a, const struct run *run)
 {
     doc_section(d, SECTION_FAILED);
     for (size_t i = 0; i < a->panics; i++)

@@ -9,11 +9,11 @@
 
 /* failed.c: the first row of FAILED; "" if nothing failed. Accepts NULL. */
 void account_title(const struct account *a, char *out, size_t size);
-void failed_section(struct doc *d, const struct account *a, const struct conclusion_run *run);
+void failed_section(struct doc *d, const struct account *a, const struct run *run);
 
 /* account.c */
 void failure_source_section(struct doc *d, const struct account *a);
-void panics_section(struct doc *d, const struct account *a, const struct conclusion_run *run);
+void panics_section(struct doc *d, const struct account *a, const struct run *run);
 void holds_section(struct doc *d, const struct account *a);
 void asked_section(struct doc *d, const struct account *a);
 void passing_section(struct doc *d, const struct account *a);
@@ -24,7 +24,7 @@ bool obstacle_row(struct doc *d, const struct explanation *x);
 void replay_row(struct doc *d, const struct explanation *x, const char *event);
 
 /* files.c */
-void files_section(struct doc *d, const struct account *a, const struct conclusion_run *run);
+void files_section(struct doc *d, const struct account *a, const struct run *run);
 
 /* diagnosis.c: these add to x->failure. The first function reports the cause, and the second continues the delays. */
 void diagnosis_tell_cause(struct explanation *x, const struct diagnosis *d);

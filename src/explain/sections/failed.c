@@ -134,7 +134,7 @@ static const struct store_process *quoted_process(const struct account *a, const
     return end->group && ended && ended->is_supervised ? end->group->last->process : end->process;
 }
 
-static bool is_descendant(const struct conclusion_run *run, const struct store_process *p, uint32_t ancestor)
+static bool is_descendant(const struct run *run, const struct store_process *p, uint32_t ancestor)
 {
     while (p && p->parent != ancestor && p->parent < p->number)
         p = store_process_find(run->process, run->processes, p->parent);
@@ -142,7 +142,7 @@ static bool is_descendant(const struct conclusion_run *run, const struct store_p
 }
 
 /* Time stamps lag, so a child for which the process has waited may seem to end after it. */
-static uint64_t end_with_children(const struct conclusion_run *run, const struct store_process *p)
+static uint64_t end_with_children(const struct run *run, const struct store_process *p)
 {
     uint64_t end = p->end;
     for (const struct store_process *child = run->process; child < run->process + run->processes; child++) {
@@ -152,8 +152,7 @@ static uint64_t end_with_children(const struct conclusion_run *run, const struct
     return end;
 }
 
-static void ending_say(struct doc *d, const struct account *a, const struct conclusion_run *run,
-                       const struct account_ending *end)
+static void ending_say(struct doc *d, const struct account *a, const struct run *run, const struct account_ending *end)
 {
     const struct store_process *p = quoted_process(a, end);
     const struct last_line *last = NULL;
@@ -208,7 +207,7 @@ static void other_tests_say(struct doc *d, const struct account *a)
                  a->failure->more ? "the first of them" : "all of them");
 }
 
-void failed_section(struct doc *d, const struct account *a, const struct conclusion_run *run)
+void failed_section(struct doc *d, const struct account *a, const struct run *run)
 {
     char text[ROW_TEXT];
     account_title(a, text, sizeof text);

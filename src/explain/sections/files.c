@@ -14,7 +14,7 @@
 struct files_section {
     struct doc *out;
     const struct account *account;
-    const struct conclusion_run *run;
+    const struct run *run;
     const struct incidents *incidents;
     uint64_t since; /* ns: what happened to the node's files until then has been reported */
 };
@@ -171,7 +171,7 @@ static bool describe_history(struct files_section *s, const struct store_process
     return has_changes;
 }
 
-void files_section(struct doc *d, const struct account *a, const struct conclusion_run *run)
+void files_section(struct doc *d, const struct account *a, const struct run *run)
 {
     const struct store_process *command = store_process_find(run->process, run->processes, a->failure->command.process);
     const struct store_process *node = a->node ? a->node : command;

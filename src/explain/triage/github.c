@@ -41,7 +41,7 @@ static bool root_find(char root[PATH_MAX])
  * else of a process that failed. A test program starts after its runner. */
 static bool processes_search(struct store *s, const char *node, const struct replay_frame *frame, char out[PATH_MAX])
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     bool is_found = false;
     store_processes(s, &process, &count, NULL);
@@ -51,7 +51,6 @@ static bool processes_search(struct store *s, const char *node, const struct rep
         tried++;
         is_found = source_find(s, process[i].number, frame, out) != SOURCE_MISSING;
     }
-    store_processes_free(process, count);
     return is_found;
 }
 

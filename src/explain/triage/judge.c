@@ -8,6 +8,7 @@
 #include "account/account.h"
 #include "cause/cause.h"
 #include "cause/safety.h"
+#include "conclude/aliases.h"
 #include "conclude/conclude.h"
 #include "conclude/failed_tests.h"
 #include "conclude/states.h"
@@ -62,9 +63,7 @@ _Static_assert(TRIAGE_FAILURES == FAILURE_ITEMS + 2, "the run's own failure, eac
 
 /* A run while it is judged. */
 struct judged {
-    struct store *store;
-    struct store_process *process;
-    size_t count;
+    const struct run *run;
     struct conclusion *conclusion;
     const struct failure_item *item; /* the message of the failure in `out`; NULL: it has none */
     struct triage_result *out;
@@ -100,13 +99,13 @@ static void unreadable(struct triage_result *out, const char *path, struct drd_e
 static void read_facts(struct judged *j)
 {
     struct triage_result *out = j->out;
-    store_fact(j->store, "command", out->command, sizeof out->command);
-    store_fact(j->store, "started", out->started, sizeof out->started);
-    out->is_sample = passed_is_sample(j->store);
-    out->is_overcharged = store_fact(j->store, SIMULATE_CHARGED_FACT, NULL, 0);
-    for (size_t i = 0; i < j->count; i++)
-        out->events += j->process[i].events;
-    commit_of_run(j->store, out->commit);
+    store_fact(j->run->store, "command", out->command, sizeof out->command);
+    store_fact(j->run->store, "started", out->started, sizeof out->started);
+    out->is_sample = passed_is_sample(j->run->store);
+    out->is_overcharged = store_fact(j->run->store, SIMULATE_CHARGED_FACT, NULL, 0);
+    for (size_t i = 0; i < j->run->processes; i++)
+        out->events += j->run->process[i].events;
+    commit_of_run(j->run->store, out->commit);
 }
 
 static void rule_tell(struct judged *j)
@@ -128,7 +127,7 @@ static void fingerprint_take_over(struct triage_result *out, const struct verdic
         snprintf(out->symptom, sizeof out->symptom, "%d:%s", f->algorithm, f->symptom);
 }
 
-static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
+static void fingerprint_tell(struct judged *j, const struct run *run)
 {
     const struct verdict_fingerprint *f = &j->conclusion->verdict.fingerprint;
     struct verdict_fingerprint before;
@@ -136,10 +135,14 @@ static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
     struct triage_result *out = j->out;
     if (!f->algorithm)
         return;
-    const bool is_difference = states_are_verdict(&j->conclusion->verdict); /* It has had no other name. */
-    const bool is_probed = !is_difference && conclusion_read_unprobed(&unprobed, j->conclusion, run);
-    out->needs_probes = is_probed && !unprobed.verdict.fingerprint.algorithm;
     fingerprint_take_over(out, f);
+    if (out->is_brief)
+        return;
+
+    aliases_find(j->conclusion, run);
+    const bool is_difference = states_are_verdict(&j->conclusion->verdict); /* It has had no other name. */
+    const bool is_probed = !is_difference && aliases_read_unprobed(&unprobed, j->conclusion, run);
+    out->needs_probes = is_probed && !unprobed.verdict.fingerprint.algorithm;
     snprintf(out->aliases, sizeof out->aliases, "%s", j->conclusion->aliases);
     text_copy(j->conclusion->weak_aliases, out->weak_aliases, sizeof out->weak_aliases);
     if (!is_difference && !out->is_promise && !j->conclusion->verdict.exhaustion && fingerprint_before(is_probed ? &unprobed : j->conclusion, run, &before))
@@ -164,7 +167,7 @@ static void summary_take(struct triage_result *out, const struct summary *s)
     stop_take(out, s);
 }
 
-static void tell_failure(struct judged *j, const struct conclusion_run *run)
+static void tell_failure(struct judged *j, const struct run *run)
 {
     const struct verdict *v = &j->conclusion->verdict;
     struct triage_result *out = j->out;
@@ -234,7 +237,7 @@ static struct completion_query query_of(const struct triage_watch *watcher)
     return (struct completion_query){"", watcher ? watcher->skips : SKIPS_UNPRINTED};
 }
 
-static enum completion completion_of(const struct judged *j, const struct conclusion_run *run)
+static enum completion completion_of(const struct judged *j, const struct run *run)
 {
     const struct completion_query q = query_of(j->watcher);
     return completion_read(j->conclusion, run, &q);
@@ -283,8 +286,8 @@ static void locate(struct judged *j)
     const struct raft_break *b = j->conclusion->verdict.cause.rule_break;
     struct triage_result *out = j->out;
     out->located = true;
-    verdict_steps_read(&j->conclusion->verdict, j->store);
-    if (!b || !has_rule_as_cause(j) || !verdict_source(&j->conclusion->verdict, j->store, NULL, NULL) || !j->conclusion->verdict.frames)
+    verdict_steps_read(&j->conclusion->verdict, j->run->store);
+    if (!b || !has_rule_as_cause(j) || !verdict_source(&j->conclusion->verdict, j->run->store, NULL, NULL) || !j->conclusion->verdict.frames)
         return;
     struct raft_witness at;
     if (verdict_stop(&j->conclusion->verdict, &at)) { /* where that line is, not where the node was told */
@@ -349,7 +352,7 @@ static void tell_shown(struct judged *j)
         verdict_stop_event(v, &at, out->shown.event, sizeof out->shown.event);
 }
 
-static void judge(struct judged *j, const struct conclusion_run *run, bool where)
+static void judge(struct judged *j, const struct run *run, bool where)
 {
     static const enum triage_kind kinds[] = {
         [CONCLUSION_VIOLATION] = TRIAGE_VIOLATION, [CONCLUSION_CRASH] = TRIAGE_CRASH, [CONCLUSION_HANG] = TRIAGE_HANG,
@@ -450,10 +453,9 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
     if (test->item) {
         j->item = test->item;
         text_copy(test->item->test, out->test, sizeof out->test);
-        const struct conclusion_run run = {j->store, j->process, j->count, NULL};
         tell_also(j);
         if (!test->violation)
-            check_summarize(&summary, j->conclusion, &run, test->item, test->step && test->step->is_after_tests);
+            check_summarize(&summary, j->conclusion, j->run, test->item, test->step && test->step->is_after_tests);
     }
     if (test->promise) {
         out->is_promise = out->is_named_by_cause = true;
@@ -466,12 +468,11 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
     tell_shown(j);
 }
 
-size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *conclusion,
+size_t triage_judge_others(const struct run *run, struct conclusion *conclusion,
                            struct triage_result out[TRIAGE_FAILURES])
 {
     const struct verdict *v = &conclusion->verdict;
-    struct judged j = {.store = run->store, .count = run->processes, .conclusion = conclusion};
-    j.process = (struct store_process *)(uintptr_t)run->process; /* only read */
+    struct judged j = {run, .conclusion = conclusion};
     for (size_t i = 0; i < v->others; i++) {
         j.out = &out[1 + i];
         other_tell(&j, out, &v->other[i]);
@@ -555,7 +556,7 @@ static void answer_add(const struct judged *j, const struct triage_result *first
     text_copy(r->title, name->title, sizeof name->title);
 }
 
-static bool has_test_passed(const struct judged *j, const struct conclusion_run *run)
+static bool has_test_passed(const struct judged *j, const struct run *run)
 {
     const struct conclusion *c = j->conclusion;
     const char *test = j->watcher->question.test;
@@ -572,7 +573,7 @@ static bool has_test_passed(const struct judged *j, const struct conclusion_run 
 }
 
 /* j->out is the result so far, which known_skip may have changed from `first`. */
-static void question_answer(struct judged *j, const struct conclusion_run *run, const struct triage_result *first)
+static void question_answer(struct judged *j, const struct run *run, const struct triage_result *first)
 {
     const struct verdict *v = &j->conclusion->verdict;
     struct triage_result chosen = *j->out;
@@ -600,7 +601,7 @@ static void watcher_reset(void *context, struct raft_model *model)
     struct judged *j = context;
     (void)model;
     if (j->watcher->begin)
-        j->watcher->begin(j->watcher->context, j->process, j->count);
+        j->watcher->begin(j->watcher->context, j->run->process, j->run->processes);
 }
 
 static void watcher_see(void *context, const struct raft_observation *seen)
@@ -625,11 +626,28 @@ static bool watcher_is_familiar(void *context, const struct conclusion *c)
 
 static void see_end(struct judged *j)
 {
-    uint64_t first = store_processes_begin(j->process, j->count), end = j->conclusion->end;
+    uint64_t first = store_processes_begin(j->run->process, j->run->processes), end = j->conclusion->end;
     if (j->watcher->length)
         *j->watcher->length = end > first ? end - first : 0;
     if (j->watcher->end)
         j->watcher->end(j->watcher->context, j->conclusion->model, end);
+}
+
+static bool judged_conclude(struct judged *j, struct drd_error *e)
+{
+    const struct triage_watch *watcher = j->watcher;
+    const struct completion_query query = query_of(watcher);
+    struct conclusion_request request = {FOR_STATUS, .query = &query, .is_one_of_many = true};
+    if (!watcher)
+        return conclusion_read(j->conclusion, j->run, &request, e);
+
+    const struct raft_observer observer = {j, watcher_reset, watcher_see};
+    const struct conclusion_effort effort = {watcher->probing, watcher->is_familiar ? watcher_is_familiar : NULL,
+                                             (void *)(uintptr_t)watcher};
+    request.purpose = watcher->purpose;
+    request.effort = &effort;
+    request.observer = &observer;
+    return conclusion_read(j->conclusion, j->run, &request, e);
 }
 
 /* `each`: `out` has room for all failed tests. Returns how many results there are. */
@@ -640,46 +658,37 @@ static size_t judge_store(const char *path, struct store *store, bool where, con
     struct drd_error e = { 0 };
     struct stat st;
     struct conclusion conclusion;
-    struct judged j = { .store = store, .conclusion = &conclusion, .out = out, .watcher = watcher };
-    const struct raft_observer observer = { &j, watcher_reset, watcher_see };
-    struct conclusion_run run = { .store = store, .observer = watcher ? &observer : NULL };
-    bool good = false;
+    struct judged j = {run_of(store, &e), &conclusion, .out = out, .watcher = watcher};
     memset(out, 0, sizeof *out);
     out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
-    if (passed_is_receipt(store)) {
+    if (j.run)
         read_facts(&j);
+    if (j.run && passed_is_receipt(store)) {
         out->kind = TRIAGE_HEALTHY;
         out->is_receipt = true;
         text_copy(PASSED_RECEIPT_WORDS, out->note, sizeof out->note);
         return count;
     }
-    if (store_processes(store, &j.process, &j.count, &e)) {
-        read_facts(&j);
-        run.process = j.process;
-        run.processes = j.count;
-        const struct conclusion_shortcut shortcut = {watcher_is_familiar, (void *)(uintptr_t)watcher};
-        const struct completion_query query = query_of(watcher);
-        good = conclusion_read_briefly(&conclusion, &run, CONCLUSION_QUIET | (watcher ? watcher->checks : 0),
-                                       watcher && watcher->is_familiar ? &shortcut : NULL, &query, &e);
-    }
+
+    const struct run *run = j.run;
+    const bool good = run && judged_conclude(&j, &e);
     if (good && watcher)
         see_end(&j);
     if (good) {
-        judge(&j, &run, where);
+        judge(&j, run, where);
         if (each)
-            count = triage_judge_others(&run, &conclusion, out);
+            count = triage_judge_others(run, &conclusion, out);
         const struct triage_result first = *out;
         if (watcher && watcher->known)
             known_skip(&j, watcher->known);
         if (watcher && watcher->question.fingerprint)
-            question_answer(&j, &run, &first);
+            question_answer(&j, run, &first);
         conclusion_fini(&conclusion);
     }
     if (!good || io_error_is_pending()) {
         unreadable(out, path, &e);
         count = 1;
     }
-    store_processes_free(j.process, j.count);
     return count;
 }
 
@@ -712,14 +721,24 @@ void triage_judge_store(struct store *store, const struct triage_watch *watch, s
     judge_store(store_path(store), store, false, watch, false, out);
 }
 
-void triage_judge_read(const char *path, const struct conclusion_run *run, struct conclusion *conclusion, bool where,
-                       struct triage_result *out)
+static void conclusion_tell(struct judged *j, const char *path, bool where)
 {
     struct stat st;
-    struct judged j = {.store = run->store, .count = run->processes, .conclusion = conclusion, .out = out};
-    j.process = (struct store_process *)(uintptr_t)run->process; /* only read */
+    j->out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+    read_facts(j);
+    judge(j, j->run, where);
+}
+
+void triage_judge_read(const char *path, const struct run *run, struct conclusion *conclusion, bool where,
+                       struct triage_result *out)
+{
     memset(out, 0, sizeof *out);
-    out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
-    read_facts(&j);
-    judge(&j, run, where);
+    conclusion_tell(&(struct judged){run, conclusion, .out = out}, path, where);
+}
+
+void triage_judge_briefly(const char *path, const struct run *run, struct conclusion *conclusion, struct triage_result *out)
+{
+    memset(out, 0, sizeof *out);
+    out->is_brief = true;
+    conclusion_tell(&(struct judged){run, conclusion, .out = out}, path, false);
 }

@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "conclude/purpose.h"
 #include "util/error.h"
 #include "util/rates.h"
 #include "verdict/seen.h"
@@ -236,8 +237,9 @@ struct triage_watch { /* functions that are NULL are not called */
     void (*end)(void *context, const struct raft_model *model, uint64_t end);
     uint64_t *length; /* NULL: not wanted; how long the run was, ns */
     const struct known *known; /* The result is the run's first failure that is not known. May be NULL. */
-    unsigned checks;           /* further parts of the conclusion (enum conclusion_part) */
-    bool (*is_familiar)(void *context, const char *fingerprint); /* as in struct conclusion_shortcut */
+    enum probing_depth probing;
+    enum conclusion_purpose purpose; /* FOR_STATUS or FOR_WAITS */
+    bool (*is_familiar)(void *context, const char *fingerprint); /* as in struct conclusion_effort */
     void (*step)(void *context, const struct raft_fact *fact, const struct raft_model *model); /* the model has taken it in */
     enum skip_search skips;
     struct triage_question question; /* without a fingerprint: there is none */
@@ -247,11 +249,13 @@ void triage_judge_watch(const char *path, const struct triage_watch *watch, stru
 void triage_judge_store(struct store *store, const struct triage_watch *watch, struct triage_result *out); /* of an open run */
 /* The same of a run that somebody has read already. */
 struct conclusion;
-struct conclusion_run;
-void triage_judge_read(const char *path, const struct conclusion_run *run, struct conclusion *conclusion, bool where,
+struct run;
+void triage_judge_read(const char *path, const struct run *run, struct conclusion *conclusion, bool where,
                        struct triage_result *out);
+/* The same as a brief result, which needs no further reading of the run. */
+void triage_judge_briefly(const char *path, const struct run *run, struct conclusion *conclusion, struct triage_result *out);
 /* Takes the run's result in out[0], and adds those of its other failed tests. Returns how many there are now. */
-size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *conclusion,
+size_t triage_judge_others(const struct run *run, struct conclusion *conclusion,
                            struct triage_result out[TRIAGE_FAILURES]);
 
 /* pool.c: judge all runs that the cache does not know, `jobs` at a time. `cache`: its directory, NULL for none. */

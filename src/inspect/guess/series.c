@@ -114,7 +114,7 @@ static bool lesson_open(const struct command *c, unsigned number, const struct p
                         struct probe_request *out)
 {
     char path[FILE_PATH];
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     path_of(c, "run", number, path);
     *out = (struct probe_request){.progress = r->progress, .is_implicit = r->is_implicit};
     out->store = is_same_file(path, store_path(r->store)) ? NULL : store_open(path, STORE_READ, NULL);
@@ -142,7 +142,6 @@ static struct series_guess guess_make(struct command *c, const struct probe_requ
     }
     g.is_borrowed = g.is_short = is_guessed && g.is_short;
     for (size_t i = 1; i < g.runs; i++) {
-        store_processes_free((struct store_process *)run[i].process, run[i].processes);
         store_close(run[i].store);
     }
 

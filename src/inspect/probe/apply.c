@@ -138,20 +138,15 @@ bool probe_programs_each(const struct probe_request *r, bool (*fn)(void *context
 void probe_forks_want(const struct probe_request *r, bool *wanted)
 {
     struct map programs = {0};
-    struct suite suite = {0};
-    bool has_suite = false;
     for (size_t i = 0; i < r->processes; i++) {
         const struct store_process *p = &r->process[i];
         if (wanted[i]) {
             map_put(&programs, map_text_key(p->exe), &programs);
         } else if (p->forked && map_get(&programs, map_text_key(p->exe))) {
-            if (!has_suite)
-                suite_read(&suite, r->store);
-            has_suite = true;
-            wanted[i] = suite_is_test_fork(&suite, p->number) || process_is_forked_server(r->store, p, START_UP_EVENTS);
+            wanted[i] = suite_is_test_fork(suite_of(r->store), p->number) ||
+                        process_is_forked_server(r->store, p, START_UP_EVENTS);
         }
     }
-    suite_fini(&suite);
     map_fini(&programs);
 }
 

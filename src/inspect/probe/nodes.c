@@ -490,7 +490,7 @@ static bool begin(void *context, struct session *s, struct program *program, con
         call_samples_begin(n, s, program, process);
     if (n->is_accused && n->is_accused[process - n->run->process] && !program->go)
         b->test_writes = test_writes_create();
-    b->tests = tests_create(s, program, n->run->store, program->go ? NULL : nodes_suite(n), process);
+    b->tests = tests_create(s, program, n->run->store, program->go ? NULL : suite_of(n->run->store), process);
     n->applied = b->file;
     return true;
 }
@@ -568,7 +568,4 @@ void nodes_fini(struct nodes *n)
     free(n->notes.data);
     free(n->unwatched.data);
     free(n->give_ups.data);
-    if (n->suite)
-        suite_fini(n->suite);
-    free(n->suite);
 }

@@ -158,7 +158,6 @@ struct nodes {
 
     bool was_resident; /* The process has read the facts itself. */
 
-    struct suite *suite; /* see nodes_suite */
     struct binding *now; /* of the current process */
 };
 
@@ -234,8 +233,6 @@ void made_up_finish(struct nodes *n); /* after the last hit */
  * term or vote, and no other node had heard of them. */
 void unseen_facts_drop(struct action *a, uint64_t term, bool has_vote);
 
-/* succession.c: the tests of the run. The first call reads them. */
-const struct suite *nodes_suite(struct nodes *n);
 /* succession.c: sets each life's `is_restarted`, and the unit of each server. Call before clusters_assign. */
 void succession_mark(struct nodes *n);
 /* succession.c: whether a test's runner has changed a file that an accused process has read afterwards. */

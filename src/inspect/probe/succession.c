@@ -9,15 +9,6 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-const struct suite *nodes_suite(struct nodes *n)
-{
-    if (!n->suite) {
-        n->suite = xmalloc(sizeof *n->suite);
-        suite_read(n->suite, n->run->store);
-    }
-    return n->suite;
-}
-
 /* ---- tests ---- */
 
 /* A new cluster starts empty, and elects a leader among its own nodes. */
@@ -40,7 +31,7 @@ static const struct life *survivor_find(const struct nodes *n, const struct suit
         const struct life *old = n->life[i];
         if (old->process->start >= l->process->start || life_has_ended_before(old, l) || old->test.is_printed)
             continue;
-        const struct suite_test *own = suite_test_at(n->suite, old->process->number, 0);
+        const struct suite_test *own = suite_test_at(suite_of(n->run->store), old->process->number, 0);
         if (own && own != test && (suite_test_precedes(own, test) || suite_test_is_inside(test, own)))
             return old;
     }
@@ -50,7 +41,7 @@ static const struct life *survivor_find(const struct nodes *n, const struct suit
 /* Tests may share a cluster, as with a fixture of a module. They then count as one unit. */
 static void units_assign(struct nodes *n)
 {
-    const struct suite *suite = nodes_suite(n);
+    const struct suite *suite = suite_of(n->run->store);
     if (!suite->tests)
         return;
     for (size_t i = 0; i < n->lives; i++) {
@@ -145,11 +136,11 @@ static bool *edited_processes_find(struct nodes *n)
     const struct probe_run *run = n->run;
     bool *is_edited = xcalloc(run->processes + 1, sizeof *is_edited);
     struct storage_links links = {0};
-    if (n->is_accused && nodes_suite(n)->tests)
+    if (n->is_accused && suite_of(n->run->store)->tests)
         storage_links_read(&links, run->store, NULL);
     for (const struct storage_link *link = links.edit; link < links.edit + links.edits; link++) {
         const struct store_process *reader = store_process_find(run->process, run->processes, link->reader);
-        const struct suite_test *test = suite_test_at(n->suite, link->reader, 0);
+        const struct suite_test *test = suite_test_at(suite_of(n->run->store), link->reader, 0);
         if (reader && test && test->runner == link->writer)
             is_edited[reader - run->process] = n->is_accused[reader - run->process];
     }

@@ -173,7 +173,7 @@ static void process_note(struct noting *n, const struct store_process *p)
 
 void source_digests_note(const char *run)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     struct store *s = store_open(run, STORE_WRITE, NULL);
     const bool is_wanted = s && origin_is_local(s) && !store_fact(s, SOURCE_DIGESTS_FACT, NULL, 0);
@@ -192,6 +192,5 @@ void source_digests_note(const char *run)
         map_fini(&n.seen);
         map_free(&n.versions);
     }
-    store_processes_free(process, count);
     store_close(s);
 }

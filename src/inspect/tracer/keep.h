@@ -4,12 +4,9 @@
 #ifndef DRD_TRACER_KEEP_H
 #define DRD_TRACER_KEEP_H
 
-#include "store/store.h"
+#include "store/run.h"
 
-/* From now on, a tracer that was opened with this store and this array may be kept. That holds for one run at a time.
- */
-void tracer_keep_begin(const struct store *s, const struct store_process *processes);
-/* Closes the kept tracer of this store. It must be called before the store or the array goes. */
-void tracer_keep_end(const struct store *s);
+/* From now on, a tracer of this run may be kept, until the run is closed. That holds for one run at a time. */
+void tracer_keep_begin(const struct run *run);
 
 #endif

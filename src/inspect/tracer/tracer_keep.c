@@ -10,8 +10,7 @@ static const int fatal_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE};
 
 static struct {
     pid_t owner; /* A forked child inherits this struct, but not the traced processes. */
-    const struct store *store;
-    const struct store_process *processes;
+    const struct run *run;
     struct tracer *volatile tracer; /* NULL: none is kept, or it is in use */
 } kept;
 
@@ -58,7 +57,7 @@ static bool options_are_plain(const struct tracer_options *o)
 bool tracer_keep_is_possible(const struct tracer *t)
 {
     const struct replay *r = t->replay;
-    const bool is_chosen_run = kept.owner == getpid() && r->store == kept.store && r->process == kept.processes;
+    const bool is_chosen_run = kept.owner == getpid() && kept.run && r->process == kept.run->process;
     /* The ancestors of a forked process would run on meanwhile. */
     return is_chosen_run && options_are_plain(&t->options) && r->slot->group->members == 1;
 }
@@ -134,8 +133,22 @@ struct tracer *tracer_keep_take(const struct store *s, const struct tracer_optio
     return t;
 }
 
-void tracer_keep_begin(const struct store *s, const struct store_process *processes)
+static void *keeping_make(const struct run *run)
 {
+    return (void *)(uintptr_t)run;
+}
+
+static void keeping_end(void *run)
+{
+    if (run != kept.run)
+        return;
+    tracer_keep_drop();
+    kept.run = NULL;
+}
+
+void tracer_keep_begin(const struct run *run)
+{
+    static const struct run_part keeping = {keeping_make, keeping_end};
     static bool has_exit_handler;
     if (slow_is_chosen(getenv(SLOW_VARIABLE), "tracers"))
         return;
@@ -145,14 +158,5 @@ void tracer_keep_begin(const struct store *s, const struct store_process *proces
     tracer_keep_drop();
     kept.tracer = NULL;
     kept.owner = getpid();
-    kept.store = s;
-    kept.processes = processes;
-}
-
-void tracer_keep_end(const struct store *s)
-{
-    if (s != kept.store)
-        return;
-    tracer_keep_drop();
-    kept.store = NULL;
+    kept.run = run_part(run, &keeping);
 }

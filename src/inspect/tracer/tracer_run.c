@@ -12,7 +12,7 @@
 #define PATIENCE_AT_END 300000000 /* ns of the processor after the last record of a process that was killed */
 #define COST_EVERY 16             /* steps between two measurements of t->stop_cost */
 
-struct run {
+struct motion {
     struct tracer *t;
     const struct goal *goal;
     struct drd_error *error;
@@ -30,7 +30,7 @@ struct run {
 };
 
 /* The functions that handle a stop return true if the run is over. */
-static bool finish(struct run *r, enum tracer_reason reason)
+static bool finish(struct motion *r, enum tracer_reason reason)
 {
     r->t->reason = reason;
     return true;
@@ -48,7 +48,7 @@ static bool is_in_drd(const struct tracer *t, uint64_t pc)
 
 /* 0 asks the shim for any event. But it stops at a hold only if `until` is exactly that event (shim/hold.c), so after
  * the sure stop, 0 would let it pass the goal and give the turn to another thread. */
-static void until_set(const struct run *r)
+static void until_set(const struct motion *r)
 {
     struct tracer *t = r->t;
     const bool is_before_sure_stop = tracee_events(t) < r->sure;
@@ -75,17 +75,17 @@ static void target_set(struct tracer *t, uint64_t address)
 
 /* ---- resuming ---- */
 
-static bool search_steps(const struct run *r)
+static bool search_steps(const struct motion *r)
 {
     return search_needs_steps(r->t) && !(r->goal->holds_time && r->t->search.is_by_time);
 }
 
-static bool wants_each_instruction(const struct run *r)
+static bool wants_each_instruction(const struct motion *r)
 {
     return r->goal->steps || r->must_stop || r->t->is_any_due || search_steps(r);
 }
 
-static void exits_set(const struct run *r)
+static void exits_set(const struct motion *r)
 {
     struct tracer *t = r->t;
     if (!t->gate.is_known)
@@ -112,7 +112,7 @@ static bool site_is_foreign(const struct tracer *t, uint64_t address)
     return site && (t->search.phase != SEARCH_DETOURS || site->uses != SITE_SEARCH);
 }
 
-static void resume(struct run *r, struct task *task)
+static void resume(struct motion *r, struct task *task)
 {
     struct tracer *t = r->t;
     const bool is_followed = task->place != TASK_IN_GATE && (task->is_leaving || wants_each_instruction(r));
@@ -134,7 +134,7 @@ static void resume(struct run *r, struct task *task)
     task_resume(t, task, request);
 }
 
-static void resume_all(struct run *r)
+static void resume_all(struct motion *r)
 {
     struct tracer *t = r->t;
     exits_set(r);
@@ -158,7 +158,7 @@ static bool is_end(const struct tracer *t, uint64_t until)
 }
 
 /* The process stands at an event, in the shim or where its thread is about to give way. */
-static bool at_event(struct run *r)
+static bool at_event(struct motion *r)
 {
     struct tracer *t = r->t;
     const uint64_t events = tracee_events(t);
@@ -184,7 +184,7 @@ static bool at_event(struct run *r)
 }
 
 /* No other pass can find this place by t->here. */
-static bool at_gate(struct run *r, struct task *task)
+static bool at_gate(struct motion *r, struct task *task)
 {
     struct tracer *t = r->t;
     t->current = task->pid;
@@ -194,7 +194,7 @@ static bool at_gate(struct run *r, struct task *task)
     return finish(r, TRACER_STEPPED);
 }
 
-static bool at_interruption(struct run *r)
+static bool at_interruption(struct motion *r)
 {
     if (r->goal->gate == GATE_IN) /* The thread gives way in the next move. */
         return at_gate(r, task_find(r->t, r->t->current));
@@ -203,7 +203,7 @@ static bool at_interruption(struct run *r)
     return at_event(r);
 }
 
-static bool at_stop_here(struct run *r, struct task *task)
+static bool at_stop_here(struct motion *r, struct task *task)
 {
     struct tracer *t = r->t;
     const uint32_t state = __atomic_load_n(&t->file->state, __ATOMIC_ACQUIRE);
@@ -243,7 +243,7 @@ static bool has_hit_by_record(const struct tracer *t)
     return false;
 }
 
-static void here_advance(const struct run *r, bool is_new_stretch, bool is_entry)
+static void here_advance(const struct motion *r, bool is_new_stretch, bool is_entry)
 {
     struct tracer *t = r->t;
     const struct armed *hit = countable_hit(t);
@@ -260,7 +260,7 @@ static void here_advance(const struct run *r, bool is_new_stretch, bool is_entry
         position_add(&t->here, r->goal->steps ? NULL : &hit->point, 1);
 }
 
-static bool arrive(struct run *r, struct task *task, bool has_stepped)
+static bool arrive(struct motion *r, struct task *task, bool has_stepped)
 {
     struct tracer *t = r->t;
     const uint64_t events = tracee_events(t);
@@ -296,7 +296,7 @@ static bool arrive(struct run *r, struct task *task, bool has_stepped)
 }
 
 /* The task has stopped at a trap of ours, anywhere. */
-static bool at_place(struct run *r, struct task *task, bool has_stepped)
+static bool at_place(struct motion *r, struct task *task, bool has_stepped)
 {
     struct tracer *t = r->t;
     const bool is_in_shim = is_in_drd(t, task->registers.word[CPU_PC]);
@@ -320,7 +320,7 @@ static bool at_place(struct run *r, struct task *task, bool has_stepped)
 }
 
 /* A string instruction counts as one, although the processor traps between its rounds. */
-static bool in_repetition(struct run *r, struct task *task, unsigned length)
+static bool in_repetition(struct motion *r, struct task *task, unsigned length)
 {
     struct tracer *t = r->t;
     const uint64_t pc = task->registers.word[CPU_PC];
@@ -340,7 +340,7 @@ static bool in_repetition(struct run *r, struct task *task, unsigned length)
 
 /* ---- stops ---- */
 
-static void deliver(struct run *r, struct task *task, int signo, bool was_stepping)
+static void deliver(struct motion *r, struct task *task, int signo, bool was_stepping)
 {
     struct tracer *t = r->t;
     if (t->search.phase == SEARCH_COUNTS && signo == SIGSYS) /* The call came first. */
@@ -354,7 +354,7 @@ static void deliver(struct run *r, struct task *task, int signo, bool was_steppi
     task->is_leaving = false;
 }
 
-static bool at_breakpoint(struct run *r, struct task *task, const struct site *site)
+static bool at_breakpoint(struct motion *r, struct task *task, const struct site *site)
 {
     struct tracer *t = r->t;
     task->registers.word[CPU_PC] = site->address;
@@ -377,14 +377,14 @@ static bool at_breakpoint(struct run *r, struct task *task, const struct site *s
     return false;
 }
 
-static void cost_note(struct run *r)
+static void cost_note(struct motion *r)
 {
     struct tracer *t = r->t;
     const uint64_t cost = tracee_processor_time(t) - r->step_began;
     t->stop_cost = t->stop_cost ? (7 * t->stop_cost + cost) / 8 : cost;
 }
 
-static bool at_trap(struct run *r, struct task *task, bool was_stepping, uint64_t lifted)
+static bool at_trap(struct motion *r, struct task *task, bool was_stepping, uint64_t lifted)
 {
     struct tracer *t = r->t;
     const uint64_t pc_before = task->registers.word[CPU_PC];
@@ -421,7 +421,7 @@ static bool at_trap(struct run *r, struct task *task, bool was_stepping, uint64_
     return length ? in_repetition(r, task, length) : at_place(r, task, was_stepping);
 }
 
-static bool at_shim_call(struct run *r, struct task *task)
+static bool at_shim_call(struct motion *r, struct task *task)
 {
     struct tracer *t = r->t;
     uint64_t detour = 0;
@@ -437,7 +437,7 @@ static bool at_shim_call(struct run *r, struct task *task)
     return pinned && checkpoint_restore(t, pinned) && at_event(r);
 }
 
-static bool at_stop(struct run *r, struct task *task, int status)
+static bool at_stop(struct motion *r, struct task *task, int status)
 {
     struct tracer *t = r->t;
     const int event = status >> 16;
@@ -474,7 +474,7 @@ static bool at_stop(struct run *r, struct task *task, int status)
 /* ---- time ---- */
 
 /* If the thread that has the turn is running the program, its next step becomes an arrival. */
-static bool catch_thread(struct run *r)
+static bool catch_thread(struct motion *r)
 {
     struct tracer *t = r->t;
     tasks_halt(t);
@@ -495,7 +495,7 @@ static bool catch_thread(struct run *r)
     return false;
 }
 
-static void wake_search(struct run *r)
+static void wake_search(struct motion *r)
 {
     struct search *s = &r->t->search;
     if (!catch_thread(r)) {
@@ -507,13 +507,13 @@ static void wake_search(struct run *r)
     s->phase = SEARCH_WAKES;
 }
 
-static void force_stop(struct run *r, enum tracer_reason reason)
+static void force_stop(struct motion *r, enum tracer_reason reason)
 {
     r->must_stop = catch_thread(r);
     r->forced_reason = reason;
 }
 
-static bool fail(struct run *r, enum drd_exit code, const char *what)
+static bool fail(struct motion *r, enum drd_exit code, const char *what)
 {
     char event[128];
     event_name(r->t->process, tracee_events(r->t), event, sizeof event);
@@ -522,7 +522,7 @@ static bool fail(struct run *r, enum drd_exit code, const char *what)
     return true;
 }
 
-static bool check_progress(struct run *r)
+static bool check_progress(struct motion *r)
 {
     struct tracer *t = r->t;
     const uint64_t events = tracee_events(t);
@@ -546,7 +546,7 @@ static bool check_progress(struct run *r)
     return false;
 }
 
-static bool at_tick(struct run *r, uint64_t now)
+static bool at_tick(struct motion *r, uint64_t now)
 {
     struct tracer *t = r->t;
     const struct tracer_options *o = &t->options;
@@ -573,7 +573,7 @@ static bool at_tick(struct run *r, uint64_t now)
 
 /* ---- the loop ---- */
 
-static bool is_there_already(struct run *r)
+static bool is_there_already(struct motion *r)
 {
     struct tracer *t = r->t;
     if (t->is_over)
@@ -588,7 +588,7 @@ static bool is_there_already(struct run *r)
     return false;
 }
 
-static void emulate(struct run *r)
+static void emulate(struct motion *r)
 {
     struct tracer *t = r->t;
     struct task *task = task_find(t, t->current);
@@ -600,7 +600,7 @@ static void emulate(struct run *r)
         task->has_arrived = false; /* A breakpoint at the next instruction traps by itself. */
 }
 
-static bool run_once(struct run *r)
+static bool run_once(struct motion *r)
 {
     struct tracer *t = r->t;
     const uint64_t wake = r->goal->holds_time ? UINT64_MAX : search_deadline(t);
@@ -622,7 +622,7 @@ static bool run_once(struct run *r)
 bool tracee_run(struct tracer *t, const struct goal *goal, struct drd_error *e)
 {
     const uint64_t until = goal->until < t->index.end ? goal->until : t->index.end;
-    struct run r = {.t = t, .goal = goal, .error = e, .until = until, .sure = until};
+    struct motion r = {.t = t, .goal = goal, .error = e, .until = until, .sure = until};
     if (t->gate.is_known)
         r.sure = stream_index_sure_stop(&t->index, until);
     r.tick = t->next_tick;

@@ -39,7 +39,7 @@ bool account_is_failed_test(const struct account *a, const struct store_process 
 /* The node that failed: it crashed, or it exited with an error before the command ended. A test may only see that its
  * cluster is incomplete. NULL: there is none. */
 static const struct store_process *find_failed_node(const struct account *a, const struct conclusion *c,
-                                                    const struct conclusion_run *run, int *status)
+                                                    const struct run *run, int *status)
 {
     const struct store_process *command = store_process_find(run->process, run->processes, a->failure->command.process);
     const struct failure_endings *endings = &a->failure->endings;
@@ -80,7 +80,7 @@ static const struct store_process *find_failed_node(const struct account *a, con
 }
 
 /* Without `group`, the incidents may have the reason. */
-static void ending_add(struct account *a, const struct conclusion_run *run, const struct store_process *p, int status,
+static void ending_add(struct account *a, const struct run *run, const struct store_process *p, int status,
                        const struct exit_group *group)
 {
     const struct node_exit *x = group ? group->first : NULL;
@@ -107,7 +107,7 @@ static void ending_add(struct account *a, const struct conclusion_run *run, cons
 }
 
 /* The first exit often explains the later ones, so each kind of exit counts. */
-static void endings_find(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+static void endings_find(struct account *a, const struct conclusion *c, const struct run *run)
 {
     int status = 0;
     const struct store_process *node = a->node = find_failed_node(a, c, run, &status);
@@ -134,7 +134,7 @@ static void endings_find(struct account *a, const struct conclusion *c, const st
 }
 
 /* A failed run lists the exits before its failure among its endings. */
-static struct account_death death_find(const struct conclusion *c, const struct conclusion_run *run, bool has_failed)
+static struct account_death death_find(const struct conclusion *c, const struct run *run, bool has_failed)
 {
     struct account_death first = {0};
     const struct failure_endings *endings = &c->failure.endings;
@@ -155,7 +155,7 @@ static struct account_death death_find(const struct conclusion *c, const struct 
 }
 
 /* A node that could not write explains more than the client that it left without an answer. */
-static void disk_error_find(struct account *a, const struct conclusion_run *run)
+static void disk_error_find(struct account *a, const struct run *run)
 {
     for (const struct incident *i = NULL; (i = incidents_next(a->incidents, i, INCIDENT_CALL_FAILED, NULL));) {
         if (i->is_server && incident_is_disk_error(i->error)) {
@@ -166,7 +166,7 @@ static void disk_error_find(struct account *a, const struct conclusion_run *run)
     }
 }
 
-static void other_tests_find(struct account *a, const struct conclusion_run *run)
+static void other_tests_find(struct account *a, const struct run *run)
 {
     for (size_t i = 0; i < a->failure->items; i++) {
         const struct failure_item *item = &a->failure->item[i];
@@ -192,7 +192,7 @@ static bool is_end_of_process(const struct failure *f, const struct failure_cond
     return false;
 }
 
-static bool is_thread_notable(const struct account *a, const struct conclusion *c, const struct conclusion_run *run,
+static bool is_thread_notable(const struct account *a, const struct conclusion *c, const struct run *run,
                               const struct failure_thread *t)
 {
     const struct store_process *p = store_process_find(run->process, run->processes, t->item.process);
@@ -212,7 +212,7 @@ static bool is_thread_notable(const struct account *a, const struct conclusion *
 }
 
 /* Exceptions that nobody caught come first. */
-static void threads_find(struct account *a, struct conclusion *c, const struct conclusion_run *run)
+static void threads_find(struct account *a, struct conclusion *c, const struct run *run)
 {
     struct failure *f = &c->failure;
     failure_threads_find(f, run->store, run->process, run->processes);
@@ -255,7 +255,7 @@ static void choose_item(struct account *a, const struct conclusion *c)
 
 /* A program may print its usage text or "exiting" after the error. The fingerprint stays that of the conclusion's item.
  */
-static void choose_reason(struct account *a, const struct conclusion_run *run)
+static void choose_reason(struct account *a, const struct run *run)
 {
     const bool is_weak = a->item && !account_is_telling(a) && !a->item->test[0];
     const struct store_process *p = is_weak ? store_process_find(run->process, run->processes, a->item->process) : NULL;
@@ -284,7 +284,7 @@ static bool is_at_call(const struct account *a, const struct conclusion *c)
 }
 
 /* A server's own message has a row among the incidents. The last row is then the end of the command. */
-static void make_last_row(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+static void make_last_row(struct account *a, const struct conclusion *c, const struct run *run)
 {
     char how[160];
     const struct failure_ending *end = &a->failure->command;
@@ -324,7 +324,7 @@ static void make_last_row(struct account *a, const struct conclusion *c, const s
         a->end.time = a->incidents->end;
 }
 
-void account_add_timeline(struct account *a, const struct conclusion_run *run, const struct incidents *passed)
+void account_add_timeline(struct account *a, const struct run *run, const struct incidents *passed)
 {
     struct key_events_input in = {a->incidents, passed, run->process, run->processes,
                                   .end = a->failure->failed ? &a->end : NULL};
@@ -333,14 +333,14 @@ void account_add_timeline(struct account *a, const struct conclusion_run *run, c
     key_events_choose(&a->timeline, &in);
 }
 
-static const struct observed *observe(const struct account *a, struct conclusion *c, const struct conclusion_run *run)
+static const struct observed *observe(const struct account *a, struct conclusion *c, const struct run *run)
 {
     const struct flow_at printed = {.process = a->item->process, .sequence = a->item->event};
     return conclusion_requests(c, run, is_at_call(a, c) ? &c->moment.at : &printed);
 }
 
 /* The connections of a node that crashed are no questions of the test. */
-static bool is_by_server(const struct account *a, const struct conclusion_run *run)
+static bool is_by_server(const struct account *a, const struct run *run)
 {
     const struct store_process *p = store_process_find(run->process, run->processes, a->item->process);
     return p && !store_process_is_helper(p) && incidents_next(a->incidents, NULL, INCIDENT_LISTEN, p->node) &&
@@ -353,18 +353,18 @@ bool account_has_cause(const struct account *a)
 }
 
 /* What the command asked last, and what was different when it passed. */
-static void compare(struct account *a, struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+static void compare(struct account *a, struct conclusion *c, const struct run *run, bool omits_passing_run)
 {
     const struct observed *o = a->item && a->item->process ? observe(a, c, run) : NULL;
     if (o && !is_by_server(a, run))
         account_ask(a, c, o);
-    if (wanted & CONCLUSION_PASSING)
+    if (!omits_passing_run)
         account_compare(a, run, o);
     if (!a->passing.run[0])
         account_add_timeline(a, run, NULL);
 }
 
-struct account *account_make(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+struct account *account_of_item(struct conclusion *c, const struct run *run)
 {
     struct account *a = xcalloc(1, sizeof *a);
     a->failure = &c->failure;
@@ -373,8 +373,6 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
     a->failed = c->failure.failed || c->crashed;
     a->is_stuck = *c->world_end;
     a->site = c->crash_site.process ? &c->crash_site : NULL;
-    if (wanted & CONCLUSION_ACCOUNT)
-        threads_find(a, c, run);
     a->actions = past_actions_read(c, run);
     a->death = death_find(c, run, a->failed);
     if (!a->failed)
@@ -388,21 +386,28 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
         conclusion_name_event(run, a->item->process, a->item->event, a->event, sizeof a->event);
     else if (end->process)
         conclusion_name_event(run, end->process, end->event, a->event, sizeof a->event);
-    if (!(wanted & CONCLUSION_ACCOUNT)) /* The caller only needs the item. */
+    return a;
+}
+
+struct account *account_make(struct conclusion *c, const struct run *run, const struct account_options *options)
+{
+    struct account *a = account_of_item(c, run);
+    threads_find(a, c, run);
+    if (!a->failed)
         return a;
-    if (verdict_violation(&c->verdict) && !account_is_telling(a) && !(wanted & CONCLUSION_UNSHOWN))
+    if (verdict_violation(&c->verdict) && !account_is_telling(a) && !options->is_exhaustive)
         return a;
     a->incidents = conclusion_incidents(c, run);
     choose_reason(a, run);
-    a->is_by_shell = account_is_by_shell(run, a->item ? a->item->process : end->process);
+    a->is_by_shell = account_is_by_shell(run, a->item ? a->item->process : c->failure.command.process);
     make_last_row(a, c, run);
     if (!c->verdict.promise) /* The workload's own stack says nothing about the server. */
-        account_find_source(a, c, run, wanted & CONCLUSION_SOURCE);
-    compare(a, c, run, wanted);
+        account_find_source(a, c, run, options->may_replay);
+    compare(a, c, run, options->omits_passing_run);
     endings_find(a, c, run);
     other_tests_find(a, run);
     disk_error_find(a, run);
-    panics_find(a, c, run, wanted & CONCLUSION_SOURCE);
+    panics_find(a, c, run, options->may_replay);
 
     struct diagnosis stored;
     if (diagnosis_load(run->store, &stored))

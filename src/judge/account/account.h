@@ -20,7 +20,7 @@
 #define ACCOUNT_ANSWERS 3
 
 struct conclusion;
-struct conclusion_run;
+struct run;
 struct diagnosis;
 struct observed;
 struct verdict;
@@ -125,9 +125,15 @@ struct account {
     size_t panics;
 };
 
-/* `wanted`: enum conclusion_part. With CONCLUSION_SOURCE the process is re-driven to the event where its stack tells
- * more than its words. */
-struct account *account_make(struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
+struct account_options {
+    bool may_replay;        /* The process is re-driven to the event where its stack tells more than its words. */
+    bool omits_passing_run; /* Otherwise the latest run of the same command that passed is compared. */
+    bool is_exhaustive;     /* It has also what no page shows beside a violation of Raft: for JSON. */
+};
+
+struct account *account_make(struct conclusion *c, const struct run *run, const struct account_options *options);
+/* An account that only says which message or death is the failure. */
+struct account *account_of_item(struct conclusion *c, const struct run *run);
 void account_free(struct account *a); /* accepts NULL */
 
 /* Was the command seen to end, and well? Not in a run whose recorder was killed. Accepts NULL. */
@@ -142,17 +148,16 @@ bool account_has_cause(const struct account *a); /* A broken rule explains a vio
 bool account_is_failed_test(const struct account *a, const struct store_process *p);
 
 /* account_source.c. Sets `frame`, `visit` and `crash`. */
-void account_find_source(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
-                         bool may_replay);
+void account_find_source(struct account *a, const struct conclusion *c, const struct run *run, bool may_replay);
 /* The first frame, or else the place that the error message names. Its line is 0 if neither is known. */
 struct replay_frame account_place(const struct account *a);
 /* "apply", or "libraft.so.2+0x1a2b" without symbols */
 void account_frame_text(const struct replay_frame *f, char *out, size_t size);
-bool account_is_by_shell(const struct conclusion_run *run, uint32_t process);
+bool account_is_by_shell(const struct run *run, uint32_t process);
 /* `passed`: the incidents of a passing run; NULL: there is none. */
-void account_add_timeline(struct account *a, const struct conclusion_run *run, const struct incidents *passed);
+void account_add_timeline(struct account *a, const struct run *run, const struct incidents *passed);
 void account_ask(struct account *a, const struct conclusion *c, const struct observed *o);
-void account_compare(struct account *a, const struct conclusion_run *run,
+void account_compare(struct account *a, const struct run *run,
                      const struct observed *o); /* o: NULL, the run has no bytes */
 
 #endif

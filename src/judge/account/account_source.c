@@ -57,7 +57,7 @@ static void take_own(struct account *a, const struct replay_frame *frame, size_t
 }
 
 /* What a shell prints is its script's: the place in the shell itself would help nobody. */
-bool account_is_by_shell(const struct conclusion_run *run, uint32_t process)
+bool account_is_by_shell(const struct run *run, uint32_t process)
 {
     static const char *const shells[] = {"sh", "dash", "bash", "ksh", "mksh", "zsh", "busybox", NULL};
     const struct store_process *p = store_process_find(run->process, run->processes, process);
@@ -65,7 +65,7 @@ bool account_is_by_shell(const struct conclusion_run *run, uint32_t process)
 }
 
 /* A Java failure has its place from its printed trace. The replayed Java frames would change its fingerprint. */
-static size_t native_frames_read(const struct conclusion_run *run, uint32_t process, uint64_t event,
+static size_t native_frames_read(const struct run *run, uint32_t process, uint64_t event,
                                  struct replay_frame frame[FRAMES_MAX])
 {
     struct drd_error e = {0};
@@ -75,7 +75,7 @@ static size_t native_frames_read(const struct conclusion_run *run, uint32_t proc
     return replay_frames_native(frame, found);
 }
 
-static void add_source(struct account *a, const struct conclusion_run *run)
+static void add_source(struct account *a, const struct run *run)
 {
     struct replay_frame frame[FRAMES_MAX];
     const struct failure_item *item = a->item;
@@ -115,8 +115,7 @@ static void add_subtest(struct account *a)
 }
 
 /* Who died by a signal of its own doing: a node, else the command or what it ran; or the command that timed out. */
-static const struct store_process *find_crashed(const struct conclusion *c, const struct conclusion_run *run,
-                                                int *signal)
+static const struct store_process *find_crashed(const struct conclusion *c, const struct run *run, int *signal)
 {
     const struct failure_ending *crash = &c->failure.crash;
     if (c->crashed && WIFSIGNALED(c->crash_status)) {
@@ -135,7 +134,7 @@ static const struct store_process *find_crashed(const struct conclusion *c, cons
 
 /* Where that was. A fault is no event, and comes after the last one; abort() ends by sending itself a signal, which
  * is the last. Words that name the failure have a place of their own. */
-static void add_fault(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+static void add_fault(struct account *a, const struct conclusion *c, const struct run *run)
 {
     struct replay_frame frame[FRAMES_MAX];
     int signal = 0;
@@ -167,7 +166,7 @@ static bool is_site(const struct replay_frame *f, const struct replay_frame *sit
 }
 
 /* A test's own check keeps its line. */
-static void add_site(struct account *a, const struct conclusion_run *run)
+static void add_site(struct account *a, const struct run *run)
 {
     const struct crash_site *site = a->site;
     const bool is_other_check = a->item && a->item->line && a->item->process != site->process;
@@ -206,7 +205,7 @@ static bool is_raised_by_test(const struct account *a, struct store *s, uint32_t
     return place.line && source_is_of_tests(s, process, &place);
 }
 
-static void crash_find(struct account *a, const struct conclusion_run *run)
+static void crash_find(struct account *a, const struct run *run)
 {
     const struct failure_ending *killed = &a->failure->crash;
     const struct failure_item *item = account_is_telling(a) ? a->item : NULL;
@@ -224,8 +223,7 @@ static void crash_find(struct account *a, const struct conclusion_run *run)
     a->crash = at;
 }
 
-void account_find_source(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
-                         bool may_replay)
+void account_find_source(struct account *a, const struct conclusion *c, const struct run *run, bool may_replay)
 {
     if (a->item) {
         a->visit = (struct excerpt_visit){a->item->process, .event = a->item->event, .report = a->item};

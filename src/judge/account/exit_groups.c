@@ -79,7 +79,7 @@ static void file_note(struct exit_group *g, const struct node_exit *x)
 
 /* ---- groups ---- */
 
-static uint64_t group_key(const struct conclusion_run *run, const struct node_exit *x)
+static uint64_t group_key(const struct run *run, const struct node_exit *x)
 {
     const char *const text[] = {x->message, x->exception, x->root};
     uint64_t part[] = {0, 0, 0, (uint64_t)(x->status & ~WCOREFLAG), (uint64_t)x->stop_signal};
@@ -159,7 +159,7 @@ static void entry_settle(struct exit_group *g, const struct applying *first, siz
         g->entry.index = 0;
 }
 
-static void entries_find(struct exit_groups *all, const struct conclusion_run *run)
+static void entries_find(struct exit_groups *all, const struct run *run)
 {
     struct applying question[EXIT_GROUPS_SHOWN * APPLIERS_ASKED];
     struct exit_group *group[EXIT_GROUPS_SHOWN * APPLIERS_ASKED];
@@ -205,8 +205,7 @@ static bool is_test(const struct account *a, const struct node_exit *x)
     return a->incidents->servers || a->is_by_shell || !may_be_about_file(x);
 }
 
-struct exit_groups *exit_groups_find(const struct account *a, const struct conclusion_run *run,
-                                     const struct store_process *only)
+struct exit_groups *exit_groups_find(const struct account *a, const struct run *run, const struct store_process *only)
 {
     struct exit_groups *all = xcalloc(1, sizeof *all);
     all->begin = store_processes_begin(run->process, run->processes);

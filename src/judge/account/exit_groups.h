@@ -11,7 +11,7 @@
 
 struct account;
 struct conclusion;
-struct conclusion_run;
+struct run;
 struct json_writer;
 
 struct exit_group {
@@ -39,8 +39,7 @@ struct exit_groups {
 };
 
 /* Only exits like that of `only` count, unless it is NULL. The caller frees the result. */
-struct exit_groups *exit_groups_find(const struct account *a, const struct conclusion_run *run,
-                                     const struct store_process *only);
+struct exit_groups *exit_groups_find(const struct account *a, const struct run *run, const struct store_process *only);
 /* The first groups and the latest one are shown. */
 bool exit_group_is_shown(const struct exit_groups *all, const struct exit_group *g);
 bool exit_groups_have(const struct exit_groups *all, const struct store_process *p); /* an exit of its node */
@@ -54,6 +53,6 @@ void exit_group_text(const struct exit_groups *all, const struct exit_group *g, 
 void exit_loop_text(const struct exit_group *g, char *out, size_t size); /* for a title; with the message */
 void exit_file_text(const struct exit_groups *all, const struct exit_group *g, char *out, size_t size);
 void exit_entry_text(const struct exit_group *g, char *out, size_t size);
-void exit_groups_json(const struct exit_groups *all, const struct conclusion_run *run, struct json_writer *j);
+void exit_groups_json(const struct exit_groups *all, const struct run *run, struct json_writer *j);
 
 #endif

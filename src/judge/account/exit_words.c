@@ -169,15 +169,14 @@ void exit_entry_text(const struct exit_group *g, char *out, size_t size)
 
 /* ---- JSON ---- */
 
-static void event_json(const struct conclusion_run *run, const char *key, const struct flow_at *at,
-                       struct json_writer *j)
+static void event_json(const struct run *run, const char *key, const struct flow_at *at, struct json_writer *j)
 {
     char event[REASON_EVENT];
     conclusion_name_event(run, at->process, at->sequence, event, sizeof event);
     jw_put_text(j, key, at->process ? event : "");
 }
 
-static void file_json(const struct conclusion_run *run, const struct exit_file *f, struct json_writer *j)
+static void file_json(const struct run *run, const struct exit_file *f, struct json_writer *j)
 {
     jw_put_object(j, "file");
     jw_put_string(j, "path", f->path);
@@ -192,7 +191,7 @@ static void file_json(const struct conclusion_run *run, const struct exit_file *
     jw_end(j);
 }
 
-void exit_groups_json(const struct exit_groups *all, const struct conclusion_run *run, struct json_writer *j)
+void exit_groups_json(const struct exit_groups *all, const struct run *run, struct json_writer *j)
 {
     jw_put_array(j, "exits");
     for (const struct exit_group *g = all->item; g < all->item + all->count; g++) {

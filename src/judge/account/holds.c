@@ -62,7 +62,7 @@ static void slice_add(struct run_hold *hold, uint64_t *slept, size_t count, cons
 
 struct run_hold *holds_read(struct store *s, size_t *count)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     struct run_hold *hold = NULL;
     uint64_t *slept = NULL;
     size_t processes = 0;
@@ -85,7 +85,6 @@ struct run_hold *holds_read(struct store *s, size_t *count)
         stream_close(stream);
     }
     free(slept);
-    store_processes_free(process, processes);
     if (hold)
         qsort(hold, *count, sizeof *hold, by_time);
     return hold;
@@ -114,7 +113,7 @@ static void last_add(struct account_holds *h, const struct run_hold *hold)
     h->places += h->places <= HOLDS_SHOWN;
 }
 
-void holds_summarize(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+void holds_summarize(struct account *a, const struct conclusion *c, const struct run *run)
 {
     struct account_holds *h = &a->holds;
     size_t count;
@@ -168,7 +167,7 @@ void holds_json(const struct account_holds *h, struct json_writer *j)
     jw_end(j);
 }
 
-void holds_chain_extend(struct conclusion *c, const struct conclusion_run *run)
+void holds_chain_extend(struct conclusion *c, const struct run *run)
 {
     struct cause *cause = &c->verdict.cause;
     const struct raft_witness *at = cause->steps && cause->rule_break ? &cause->rule_break->at : NULL;

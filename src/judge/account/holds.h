@@ -38,11 +38,11 @@ struct account_holds {
 
 struct account;
 struct conclusion;
-struct conclusion_run;
+struct run;
 /* Fills a->holds. */
-void holds_summarize(struct account *a, const struct conclusion *c, const struct conclusion_run *run);
+void holds_summarize(struct account *a, const struct conclusion *c, const struct run *run);
 /* Adds the longest sleep that lasted until shortly before the cause, in its process, to the verdict's chain. */
-void holds_chain_extend(struct conclusion *c, const struct conclusion_run *run);
+void holds_chain_extend(struct conclusion *c, const struct run *run);
 void holds_json(const struct account_holds *h, struct json_writer *j);
 
 #endif

@@ -35,7 +35,7 @@ static void need_note(const struct past_actions *all, const struct needed_fault 
     }
 }
 
-struct past_actions past_actions_read(const struct conclusion *c, const struct conclusion_run *run)
+struct past_actions past_actions_read(const struct conclusion *c, const struct run *run)
 {
     struct past_actions all = {0};
     const struct workload_log *log = &c->failure.workload;

@@ -8,7 +8,7 @@
 #define FAULTS_NEEDED_FACT "faults_needed"
 
 struct conclusion;
-struct conclusion_run;
+struct run;
 
 struct needed_fault {
     uint64_t time; /* ns since the run began */
@@ -26,6 +26,6 @@ struct past_actions {
 };
 
 bool needed_fault_read(const char *line, struct needed_fault *out);
-struct past_actions past_actions_read(const struct conclusion *c, const struct conclusion_run *run);
+struct past_actions past_actions_read(const struct conclusion *c, const struct run *run);
 
 #endif

@@ -25,7 +25,7 @@ static bool is_in_test(const struct rust_panic *p, const char *test)
 }
 
 /* A hook that the program has set prints a panic in its own way, or not at all. The test's last panic ended it. */
-static bool unprinted_choose(struct account *a, const struct conclusion_run *run, bool may_replay)
+static bool unprinted_choose(struct account *a, const struct run *run, bool may_replay)
 {
     const struct store_process *process = store_process_find(run->process, run->processes, a->item->process);
     const int status = process ? a->failure->endings.status[process - run->process] : -1;
@@ -50,7 +50,7 @@ static bool unprinted_choose(struct account *a, const struct conclusion_run *run
     return found.count > 0;
 }
 
-bool panics_choose(struct account *a, const struct conclusion_run *run, bool may_replay)
+bool panics_choose(struct account *a, const struct run *run, bool may_replay)
 {
     const struct failure_panic *first = a->item ? failure_next_panic(a->failure, a->item, NULL) : NULL;
     if (!first)
@@ -81,7 +81,7 @@ static void panic_add(struct account *a, uint32_t process, const struct failure_
         p->replayed = *replayed;
 }
 
-static void printed_add(struct account *a, const struct conclusion_run *run, bool may_replay)
+static void printed_add(struct account *a, const struct run *run, bool may_replay)
 {
     struct panics found = panics_of(run, a->item->process, may_replay);
     const struct failure_panic *first = failure_next_panic(a->failure, a->item, NULL);
@@ -96,7 +96,7 @@ static void printed_add(struct account *a, const struct conclusion_run *run, boo
     free(found.item);
 }
 
-static void unprinted_add(struct account *a, const struct conclusion_run *run, uint32_t process, bool may_replay)
+static void unprinted_add(struct account *a, const struct run *run, uint32_t process, bool may_replay)
 {
     struct panics found = panics_of(run, process, may_replay);
     const size_t skipped = found.count > PANICS_SHOWN ? found.count - PANICS_SHOWN : 0;
@@ -105,7 +105,7 @@ static void unprinted_add(struct account *a, const struct conclusion_run *run, u
     free(found.item);
 }
 
-void panics_find(struct account *a, const struct conclusion *c, const struct conclusion_run *run, bool may_replay)
+void panics_find(struct account *a, const struct conclusion *c, const struct run *run, bool may_replay)
 {
     if (a->item && a->item->panic) {
         printed_add(a, run, may_replay);

@@ -17,14 +17,14 @@
 /* The passing run and the failed run. */
 struct pair {
     struct store *store; /* of the passing run, like the processes */
-    struct store_process *process;
+    const struct store_process *process;
     size_t count;
     struct inputs *inputs;
     struct incidents *incidents; /* of the passing run */
     struct observed *requests;   /* likewise */
 };
 
-static bool pair_open(struct pair *p, const char *path, const struct account *a, const struct conclusion_run *run)
+static bool pair_open(struct pair *p, const char *path, const struct account *a, const struct run *run)
 {
     *p = (struct pair){.store = store_open(path, STORE_READ, NULL)};
     if (!p->store || !store_has(p->store, STORE_STREAMS) || !store_processes(p->store, &p->process, &p->count, NULL))
@@ -49,7 +49,6 @@ static void pair_close(struct pair *p)
     inputs_destroy(p->inputs);
     observed_free(p->requests);
     incidents_free(p->incidents);
-    store_processes_free(p->process, p->count);
     store_close(p->store);
 }
 
@@ -105,7 +104,7 @@ static void compare_all(const struct account *a, struct pair *p, const struct ob
     }
 }
 
-void account_compare(struct account *a, const struct conclusion_run *run, const struct observed *o)
+void account_compare(struct account *a, const struct run *run, const struct observed *o)
 {
     char path[PATH_MAX], id[REFS_ID + 1];
     struct pair p;

@@ -47,7 +47,7 @@ static void fault_add(struct inside_run *r, const struct trace_event *event)
 
 struct inside_run *inside_read(struct store *s)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t processes = 0;
     if (!inside_has_faults(s) || !store_processes(s, &process, &processes, NULL))
         return NULL;
@@ -64,7 +64,6 @@ struct inside_run *inside_read(struct store *s)
         }
         stream_close(stream);
     }
-    store_processes_free(process, processes);
     r->are_needed = store_fact(s, HOLDS_NEEDED_FACT, NULL, 0);
     return r;
 }

@@ -11,7 +11,7 @@
 #include "util/sentence.h"
 
 struct conclusion;
-struct conclusion_run;
+struct run;
 struct failure;
 struct failure_item;
 struct raft_model;
@@ -52,7 +52,7 @@ bool inside_is_test_code(const char *file, const char *function);
 /* ---- inside_words.c ---- */
 
 /* Reads the faults into c->verdict.inside, and adds the latest ones to the chain. */
-void inside_conclude(struct conclusion *c, const struct conclusion_run *run);
+void inside_conclude(struct conclusion *c, const struct run *run);
 struct sentence inside_sentence(const struct verdict *v, const struct inside_event *f);
 void inside_event_name(const struct verdict *v, const struct inside_event *f, char *out, size_t size);
 void inside_json(const struct verdict *v, struct json_writer *j); /* the key "inside_faults" of an open object */

@@ -127,7 +127,7 @@ static void chain_extend(struct verdict *v)
     r->are_in_chain = true;
 }
 
-void inside_conclude(struct conclusion *c, const struct conclusion_run *run)
+void inside_conclude(struct conclusion *c, const struct run *run)
 {
     struct verdict *v = &c->verdict;
     v->inside = inside_read(run->store);

@@ -25,7 +25,7 @@ static const char *without_host(const char *package)
     return slash && memchr(package, '.', (size_t)(slash - package)) ? slash + 1 : package;
 }
 
-static void file_apply(const struct probe_file *f, struct raft_model *m, const struct conclusion_run *run)
+static void file_apply(const struct probe_file *f, struct raft_model *m, const struct run *run)
 {
     const char *program = "";
     char package[RAFT_NODE_NAME] = "";
@@ -40,7 +40,7 @@ static void file_apply(const struct probe_file *f, struct raft_model *m, const s
     }
 }
 
-void library_breaks_mark(struct raft_model *m, const struct conclusion_run *run)
+void library_breaks_mark(struct raft_model *m, const struct run *run)
 {
     if (!m->breaks)
         return;

@@ -5,7 +5,7 @@
 
 #include "verdict/conclusion.h"
 
-void library_breaks_mark(struct raft_model *m, const struct conclusion_run *run); /* sets raft_break.library */
+void library_breaks_mark(struct raft_model *m, const struct run *run); /* sets raft_break.library */
 /* Whether the verdict's broken rule is a failure even if nothing else failed. */
 bool verdict_rule_fails(const struct verdict *v);
 

@@ -35,8 +35,8 @@ struct changed_code {
 
 struct changes_request {
     const char *good_commit;
-    struct store *good_run;           /* NULL: it is not at hand */
-    const struct conclusion_run *run; /* that failed; it has a commit */
+    struct store *good_run; /* NULL: it is not at hand */
+    const struct run *run;  /* that failed; it has a commit */
     const struct conclusion *conclusion;
     size_t blamed; /* how many functions get their commits, which costs a git process each */
 };

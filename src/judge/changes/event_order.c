@@ -10,7 +10,7 @@ static bool has_reached(const struct trace_event *event, struct span_event at)
     return event->process == at.process && event->sequence >= at.event;
 }
 
-struct event_order event_order_read(const struct conclusion_run *run, const struct failed_span *span)
+struct event_order event_order_read(const struct run *run, const struct failed_span *span)
 {
     struct event_order o = {xcalloc(run->processes + 1, sizeof *o.process), .processes = run->processes};
     struct timeline *timeline = timeline_open(run->store, NULL);

@@ -14,7 +14,7 @@ struct event_order {
     uint64_t begin; /* the rank at which the span begins */
 };
 
-struct event_order event_order_read(const struct conclusion_run *run, const struct failed_span *span);
+struct event_order event_order_read(const struct run *run, const struct failed_span *span);
 void event_order_fini(struct event_order *o);
 
 #endif

@@ -220,7 +220,7 @@ static enum session_next pass_hit(void *context, void *cookie, struct hit *h, st
     return SESSION_GO_ON;
 }
 
-static bool process_replay(struct pass *pass, const struct conclusion_run *run, struct drd_error *e)
+static bool process_replay(struct pass *pass, const struct run *run, struct drd_error *e)
 {
     const struct session_client client = {pass,
                                           pass_begin,
@@ -240,7 +240,7 @@ static bool process_replay(struct pass *pass, const struct conclusion_run *run, 
 /* ---- all processes ---- */
 
 /* It needs no replay, so shells and test runners cost little. If a file is gone, the replay will say so. */
-static bool may_run_changes(struct executions *all, const struct run_files *files, const struct conclusion_run *run,
+static bool may_run_changes(struct executions *all, const struct run_files *files, const struct run *run,
                             const struct store_process *p)
 {
     while (p && p->forked && p->parent < p->number)
@@ -257,7 +257,7 @@ static bool may_run_changes(struct executions *all, const struct run_files *file
     return has_sites;
 }
 
-void executions_find(struct executions *out, const struct run_files *files, const struct conclusion_run *run,
+void executions_find(struct executions *out, const struct run_files *files, const struct run *run,
                      const struct failed_span *span)
 {
     *out = (struct executions){0};

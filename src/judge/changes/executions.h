@@ -33,7 +33,7 @@ struct executions {
     struct drd_error error; /* of the first of them */
 };
 
-void executions_find(struct executions *out, const struct run_files *files, const struct conclusion_run *run,
+void executions_find(struct executions *out, const struct run_files *files, const struct run *run,
                      const struct failed_span *span);
 void executions_fini(struct executions *all);
 bool execution_precedes(const struct execution *a, const struct execution *b);

@@ -31,7 +31,7 @@ static struct span_event violation_end(const struct raft_finding *f)
 }
 
 /* When the failed test began, as far as the runner's output and the processes show that. */
-static void begin_read(struct failed_span *span, const struct conclusion *c, const struct conclusion_run *run)
+static void begin_read(struct failed_span *span, const struct conclusion *c, const struct run *run)
 {
     const struct store_process *own = store_process_find(run->process, run->processes, span->end.process);
     span->tests = test_checks_read(&c->verdict, run->store); /* Only a conclusion with an account has them. */
@@ -95,7 +95,7 @@ struct set_jump {
 struct search {
     struct failed_span *span;
     const struct failure_item *item; /* the span's, or an empty one */
-    const struct conclusion_run *run;
+    const struct run *run;
     bool has_call; /* The span's event follows a call of Go or Rust that failed the test. */
     bool has_crashed;
     struct tests *tests;
@@ -246,7 +246,7 @@ static struct test_scope scope_choose(const struct search *search)
     return is_latest ? search->begun[search->beguns - 1].scope : search->failed;
 }
 
-static void span_narrow(struct failed_span *span, const struct conclusion_run *run, bool has_call, bool has_crashed)
+static void span_narrow(struct failed_span *span, const struct run *run, bool has_call, bool has_crashed)
 {
     const struct store_process *p = store_process_find(run->process, run->processes, span->end.process);
     static const struct failure_item silence;
@@ -280,7 +280,7 @@ static void span_narrow(struct failed_span *span, const struct conclusion_run *r
         span->end.event = span->last.event;
 }
 
-struct failed_span failed_span_find(const struct conclusion *c, const struct conclusion_run *run)
+struct failed_span failed_span_find(const struct conclusion *c, const struct run *run)
 {
     struct failed_span span;
     const struct moment m = c->moment.awaits_replay ? moment_find(run->store, run->process, run->processes) : c->moment;

@@ -27,7 +27,7 @@ struct failed_span {
 };
 
 /* It may replay the test's process. */
-struct failed_span failed_span_find(const struct conclusion *c, const struct conclusion_run *run);
+struct failed_span failed_span_find(const struct conclusion *c, const struct run *run);
 void failed_span_fini(struct failed_span *span); /* accepts all zeros */
 
 /* Whether the process belongs to another test that ran in parallel. An earlier test's servers may serve this one. */

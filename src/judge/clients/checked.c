@@ -188,7 +188,7 @@ static bool checked_load(struct checked *c, struct store *s, unsigned version)
 
 /* ---- reading ---- */
 
-static bool checked_replay(struct checked *out, const struct conclusion_run *run, struct drd_error *e)
+static bool checked_replay(struct checked *out, const struct run *run, struct drd_error *e)
 {
     bool has_replayed = false;
     bool is_whole = true; /* A run that is still being recorded may get more. */
@@ -207,7 +207,7 @@ static bool checked_replay(struct checked *out, const struct conclusion_run *run
     return true;
 }
 
-bool checked_read(struct checked *out, const struct conclusion_run *run, struct drd_error *e)
+bool checked_read(struct checked *out, const struct run *run, struct drd_error *e)
 {
     *out = (struct checked){0};
     out->is_stored = checked_load(out, run->store, CHECKED_VERSION);
@@ -254,7 +254,7 @@ static bool has_led_to(const struct unexplained *u, const struct moment *m)
     return u->task == m->task && m->at.time - u->checked <= delay;
 }
 
-void checked_conclude(struct conclusion *c, const struct conclusion_run *run)
+void checked_conclude(struct conclusion *c, const struct run *run)
 {
     if (!c->failure.failed || c->moment.source != MOMENT_CALL)
         return;

@@ -47,11 +47,11 @@ struct checked {
 };
 
 /* No tracer may be open, and the store must not be held. A run without porcupine has an empty result. */
-bool checked_read(struct checked *out, const struct conclusion_run *run, struct drd_error *e);
+bool checked_read(struct checked *out, const struct run *run, struct drd_error *e);
 void checked_fini(struct checked *c);
 
 /* Sets verdict.checked if the test failed because porcupine had rejected a history. */
-void checked_conclude(struct conclusion *c, const struct conclusion_run *run);
+void checked_conclude(struct conclusion *c, const struct run *run);
 void checked_free(struct checked *c); /* accepts NULL */
 
 /* ---- checked_make.c ---- */

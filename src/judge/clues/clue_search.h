@@ -29,11 +29,11 @@ bool clue_next_address(const char **text, char out[FLOW_ADDRESS_MAX]);
 const struct incident *clue_address_owner(const struct clue_search *s, const struct store_process *viewer,
                                           const char *address);
 
-void clues_add_slow(struct conclusion *c, const struct conclusion_run *run, struct clues *out);
+void clues_add_slow(struct conclusion *c, const struct run *run, struct clues *out);
 void clues_add_test_said(const struct clue_search *s); /* for a test with all nodes inside it */
 void clues_add_said(struct clue_search *s);
-void clues_add_crash(const struct clue_search *s, const struct conclusion_run *run);
-void clues_add_likely(const struct clue_search *s, const struct conclusion_run *run);
+void clues_add_crash(const struct clue_search *s, const struct run *run);
+void clues_add_likely(const struct clue_search *s, const struct run *run);
 void clues_add_addresses(const struct clue_search *s);
 
 #endif

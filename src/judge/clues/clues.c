@@ -59,7 +59,7 @@ bool clue_are_peers(const struct incident_server *a, const struct incident_serve
     return stem_length(one) == stem_length(other) && !strncmp(one, other, stem_length(one));
 }
 
-static bool has_no_test(const struct conclusion *c, const struct conclusion_run *run)
+static bool has_no_test(const struct conclusion *c, const struct run *run)
 {
     const bool is_merged = run->processes && run->process[run->processes - 1].host;
     return is_merged || conclusion_is_live(c) || c->failure.stop == STOP_SERVERS;
@@ -118,7 +118,7 @@ static void lone_server_quote(const struct clue_search *s)
 }
 
 /* Without a symptom, the clues must show one themselves. */
-static void trouble_search(struct conclusion *c, const struct conclusion_run *run, bool has_symptom, struct clues *out)
+static void trouble_search(struct conclusion *c, const struct run *run, bool has_symptom, struct clues *out)
 {
     struct clue_search s = {.conclusion = c, .incidents = conclusion_incidents(c, run), .out = out};
     s.has_no_test = has_no_test(c, run);
@@ -142,7 +142,7 @@ static void trouble_search(struct conclusion *c, const struct conclusion_run *ru
     }
 }
 
-struct clues *clues_find(struct conclusion *c, const struct conclusion_run *run)
+struct clues *clues_find(struct conclusion *c, const struct run *run)
 {
     const bool has_symptom = c->verdict.account->failed || stalls_with_causes(c) || c->verdict.finding;
     const bool is_explained = c->verdict.autopsy || c->verdict.account->diagnosis;

@@ -7,7 +7,7 @@
 #include "verdict/reason.h"
 
 struct conclusion;
-struct conclusion_run;
+struct run;
 
 enum clue_section {
     CLUE_CAUSE,     /* if Raft shows no cause: what a node accessed when it crashed, or what held up its answer */
@@ -28,7 +28,7 @@ struct clues {
 };
 
 /* Call it after the stalls and the account are made. NULL: there are none. */
-struct clues *clues_find(struct conclusion *c, const struct conclusion_run *run);
+struct clues *clues_find(struct conclusion *c, const struct run *run);
 /* These accept NULL. */
 bool clues_show_trouble(const struct clues *all); /* other than a slow request or log lines that are no leads */
 void clues_free(struct clues *all);

@@ -31,7 +31,7 @@ static void add_file(struct reasons *out, const char *rest, struct reason r)
                                          .continues = true});
 }
 
-void clues_add_crash(const struct clue_search *s, const struct conclusion_run *run)
+void clues_add_crash(const struct clue_search *s, const struct run *run)
 {
     const struct conclusion *c = s->conclusion;
     for (size_t i = 0; i < run->processes && !s->out->section[CLUE_CAUSE].count; i++) {

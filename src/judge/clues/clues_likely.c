@@ -182,7 +182,7 @@ static bool is_routine(const struct activity *a)
     return serves_client || is_over;
 }
 
-static void add_held_nodes(const struct clue_search *s, const struct conclusion_run *run)
+static void add_held_nodes(const struct clue_search *s, const struct run *run)
 {
     const uint64_t end = s->incidents->end;
     for (size_t i = 0; i < s->nodes; i++) {
@@ -211,7 +211,7 @@ static bool has_stall_at_end(const struct conclusion *c)
     return false;
 }
 
-void clues_add_likely(const struct clue_search *s, const struct conclusion_run *run)
+void clues_add_likely(const struct clue_search *s, const struct run *run)
 {
     if (s->out->section[CLUE_CAUSE].count || s->incidents->end == INCIDENT_NEVER || has_stall_at_end(s->conclusion))
         return;

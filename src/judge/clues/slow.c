@@ -34,7 +34,7 @@ enum slow_link { SLOW_UNLINKED, SLOW_BY_WORD, SLOW_BY_TIMEOUT, SLOW_BY_FIGURE };
 
 struct slow_request {
     struct conclusion *conclusion;
-    const struct conclusion_run *run;
+    const struct run *run;
     const struct latency_kind *kind;
     struct latency_request request; /* It ends with its server, and at the failure. */
     uint64_t duration;
@@ -239,7 +239,7 @@ static void log_lines_add(const struct slow_request *s, struct reasons *out)
 
 /* The request with the best link to the failure, and the longest among those. Its link is SLOW_UNLINKED if none has
  * one. */
-static struct slow_request request_choose(struct conclusion *c, const struct conclusion_run *run)
+static struct slow_request request_choose(struct conclusion *c, const struct run *run)
 {
     struct slow_request best = {.link = SLOW_UNLINKED};
     for (size_t k = 0; k < c->latencies->kinds; k++) {
@@ -253,7 +253,7 @@ static struct slow_request request_choose(struct conclusion *c, const struct con
     return best;
 }
 
-void clues_add_slow(struct conclusion *c, const struct conclusion_run *run, struct clues *out)
+void clues_add_slow(struct conclusion *c, const struct run *run, struct clues *out)
 {
     const struct verdict *v = &c->verdict;
     const bool has_message = v->account->failed && v->account->item && c->moment.source != MOMENT_UNKNOWN;

@@ -72,13 +72,13 @@ static bool has_broken_rule(const struct conclusion *c)
     return c->verdict.cause.rule_break && !c->verdict.autopsy;
 }
 
-static void promise_name(struct conclusion *c, const struct conclusion_run *run)
+static void promise_name(struct conclusion *c, const struct run *run)
 {
     (void)run;
     promise_fingerprint(c->verdict.promise, &c->verdict.fingerprint);
 }
 
-static void exhaustion_name(struct conclusion *c, const struct conclusion_run *run)
+static void exhaustion_name(struct conclusion *c, const struct run *run)
 {
     (void)run;
     exhaustion_fingerprint(c->verdict.exhaustion, &c->verdict.fingerprint);
@@ -120,7 +120,7 @@ void choose_failure(struct conclusion *c)
     c->kind = row->kind;
 }
 
-void choose_fingerprint(struct conclusion *c, const struct conclusion_run *run)
+void choose_fingerprint(struct conclusion *c, const struct run *run)
 {
     const struct failure_row *row = failure_of(c);
     assert(row->claim == c->verdict.claims.failure);

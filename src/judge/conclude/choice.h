@@ -7,7 +7,7 @@
 /* Sets the failure of the verdict's claims, and c->kind. Call it again after an analysis has found more. */
 void choose_failure(struct conclusion *c);
 /* Gives the run the fingerprint of that failure. */
-void choose_fingerprint(struct conclusion *c, const struct conclusion_run *run);
+void choose_fingerprint(struct conclusion *c, const struct run *run);
 /* Lists the claims that may explain the run. The verdict must have its account. */
 void choose_cause(struct verdict *v);
 

@@ -32,7 +32,7 @@ static bool has_go_tests(const char *program)
 
 /* For each process, whether its program is a Go test; to be freed. A script may start one program thousands of times.
  */
-static bool *go_tests_find(const struct conclusion_run *run)
+static bool *go_tests_find(const struct run *run)
 {
     bool *is_test = xcalloc(run->processes + 1, sizeof *is_test);
     struct map first = {0};
@@ -50,7 +50,7 @@ static bool *go_tests_find(const struct conclusion_run *run)
 }
 
 /* A test may start its own program again as a helper, which exits when its work is done. */
-static bool is_outer_go_test(const struct conclusion_run *run, const bool *is_test, const struct store_process *p)
+static bool is_outer_go_test(const struct run *run, const bool *is_test, const struct store_process *p)
 {
     if (!is_test[p - run->process] || p->forked || !store_process_is_helper(p))
         return false;
@@ -62,7 +62,7 @@ static bool is_outer_go_test(const struct conclusion_run *run, const bool *is_te
 }
 
 /* A TestMain may run the tests in a copy of its program. */
-static bool has_copy(const struct conclusion_run *run, const bool *is_test, const struct store_process *p)
+static bool has_copy(const struct run *run, const bool *is_test, const struct store_process *p)
 {
     for (const struct store_process *q = p + 1; q < run->process + run->processes; q++) {
         if (is_test[q - run->process] && !is_outer_go_test(run, is_test, q))
@@ -71,7 +71,7 @@ static bool has_copy(const struct conclusion_run *run, const bool *is_test, cons
     return false;
 }
 
-static bool needs_replay(const struct conclusion_run *run, const bool *is_test, const struct completion_query *q,
+static bool needs_replay(const struct run *run, const bool *is_test, const struct completion_query *q,
                          const struct output_tests *output)
 {
     size_t programs = 0;
@@ -82,7 +82,7 @@ static bool needs_replay(const struct conclusion_run *run, const bool *is_test, 
 }
 
 /* Examples and benchmarks are not seen, so a program without tests proves nothing unless a test is wanted. */
-static enum completion go_completion(const struct conclusion *c, const struct conclusion_run *run, const bool *is_test,
+static enum completion go_completion(const struct conclusion *c, const struct run *run, const bool *is_test,
                                      const char *test, const struct output_tests *output)
 {
     struct go_tests all = {0};
@@ -112,8 +112,7 @@ static enum completion go_completion(const struct conclusion *c, const struct co
     return all.skipped && output->has_last_word ? COMPLETION_SKIPPED : COMPLETION_ASSUMED;
 }
 
-enum completion completion_read(const struct conclusion *c, const struct conclusion_run *run,
-                                const struct completion_query *q)
+enum completion completion_read(const struct conclusion *c, const struct run *run, const struct completion_query *q)
 {
     /* A workload reports its checks itself, a plan may end a run on purpose, and a redacted run has no output. */
     const bool has_exited = c->failure.command.end == FAILURE_END_EXIT;

@@ -9,8 +9,7 @@ struct completion_query {
     enum skip_search skips;
 };
 
-enum completion completion_read(const struct conclusion *c, const struct conclusion_run *run,
-                                const struct completion_query *q);
+enum completion completion_read(const struct conclusion *c, const struct run *run, const struct completion_query *q);
 /* Why the run is unchecked; NULL if nothing speaks against a pass. */
 const char *completion_doubt(enum completion completion);
 

@@ -20,7 +20,7 @@
 #define ALIKE_MOST 3
 #define STAMP_LAG (SECOND / 500) /* A script that waited for the node may have the earlier time: store/causal.h */
 
-static int status_of(const struct conclusion *c, const struct conclusion_run *run, const struct store_process *p)
+static int status_of(const struct conclusion *c, const struct run *run, const struct store_process *p)
 {
     return c->failure.endings.status[p - run->process];
 }
@@ -31,7 +31,7 @@ static bool is_telling(const struct failure_item *item)
     return item->kind != FAILURE_NONE && item->kind != FAILURE_LAST_LINE && item->kind != FAILURE_LOG;
 }
 
-static const struct failure_item *item_of(const struct conclusion *c, const struct conclusion_run *run,
+static const struct failure_item *item_of(const struct conclusion *c, const struct run *run,
                                           const struct store_process *process)
 {
     for (size_t i = 0; i < c->failure.items; i++) {
@@ -46,7 +46,7 @@ static const struct failure_item *item_of(const struct conclusion *c, const stru
 }
 
 /* A node that crashes in the test's cleanup did not fail the test. A node may be slow to exit after its last words. */
-bool crash_is_after_moment(const struct conclusion *c, const struct conclusion_run *run, const struct store_process *p)
+bool crash_is_after_moment(const struct conclusion *c, const struct run *run, const struct store_process *p)
 {
     const struct failure_item *words = item_of(c, run, p);
     const struct failure_endings *endings = &c->failure.endings;
@@ -59,7 +59,7 @@ bool crash_is_after_moment(const struct conclusion *c, const struct conclusion_r
                  : moment_precedes(&c->moment, run->store, p->number, p->events - 1);
 }
 
-void crash_take(struct conclusion *c, const struct conclusion_run *run, const struct store_process *p)
+void crash_take(struct conclusion *c, const struct run *run, const struct store_process *p)
 {
     c->crashed = p;
     c->crash_status = status_of(c, run, p);
@@ -72,7 +72,7 @@ void crash_take(struct conclusion *c, const struct conclusion_run *run, const st
 }
 
 /* A node that exits in the test's cleanup did not fail the test. */
-static const struct store_process *first_dead(const struct conclusion *c, const struct conclusion_run *run)
+static const struct store_process *first_dead(const struct conclusion *c, const struct run *run)
 {
     if (c->crashed)
         return c->crashed;
@@ -99,7 +99,7 @@ static bool has_printed_place(const struct conclusion *c, const struct store_pro
 }
 
 /* NULL if no process needs a site. */
-static const struct store_process *subject_of(const struct conclusion *c, const struct conclusion_run *run)
+static const struct store_process *subject_of(const struct conclusion *c, const struct run *run)
 {
     const struct store_process *p = c->verdict.exhaustion ? NULL : first_dead(c, run);
     if (!p || !p->events || has_printed_place(c, p))
@@ -118,13 +118,13 @@ static bool may_rename(const struct conclusion *c)
     return failure == CLAIM_CRASH || (failure == CLAIM_CHECK && !is_of_test);
 }
 
-static void site_conclude(struct conclusion *c, const struct conclusion_run *run)
+static void site_conclude(struct conclusion *c, const struct run *run)
 {
+    if (!may_rename(c))
+        return;
     const struct store_process *p = subject_of(c, run);
     if (p)
         crash_site_load(&c->crash_site, run->store, p->number);
-    if (!may_rename(c))
-        return;
     if (!c->crash_site.process) {
         if (c->item && c->item->process == c->failure.crash.process)
             fingerprint_libc_assertion(c, run);
@@ -138,7 +138,7 @@ static void site_conclude(struct conclusion *c, const struct conclusion_run *run
 }
 
 /* The stack of an interpreter says nothing about its program, and its replay is expensive. */
-static bool is_c_or_cxx(const struct conclusion_run *run, const struct store_process *p)
+static bool is_c_or_cxx(const struct run *run, const struct store_process *p)
 {
     char name[64];
     static const char *const interpreters[] = {"java", "pythonN", "python", "perl", "beam.smp", NULL};
@@ -152,11 +152,10 @@ static bool is_c_or_cxx(const struct conclusion_run *run, const struct store_pro
     return !is_go;
 }
 
-static bool site_extend(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+static bool site_extend(const struct conclusion *c, const struct run *run)
 {
     struct crash_site stored;
-    const bool is_needed = may_rename(c) || (wanted & CONCLUSION_SOURCE);
-    const struct store_process *p = is_needed ? subject_of(c, run) : NULL;
+    const struct store_process *p = subject_of(c, run);
     if (!p || !store_has(run->store, STORE_STREAMS) || crash_site_load(&stored, run->store, p->number))
         return false;
     return is_c_or_cxx(run, p) && crash_site_seek(run->store, run->process, run->processes, p, status_of(c, run, p));
@@ -166,8 +165,7 @@ static bool site_extend(const struct conclusion *c, const struct conclusion_run 
 
 /* A node aborts or panics on purpose if it notices broken data, and then it may never recover. So a broken promise
  * stands for those deaths. A violation stands for none, because nothing shows that it caused them. */
-static bool is_part_of_failure(const struct conclusion *c, const struct conclusion_run *run,
-                               const struct store_process *p)
+static bool is_part_of_failure(const struct conclusion *c, const struct run *run, const struct store_process *p)
 {
     const struct verdict *v = &c->verdict;
     const int status = status_of(c, run, p);
@@ -180,7 +178,7 @@ static bool is_part_of_failure(const struct conclusion *c, const struct conclusi
 }
 
 /* A node may crash at each of its starts, and each site costs a replay. */
-static bool is_repetition(const struct conclusion *c, const struct conclusion_run *run, const struct crashes *all,
+static bool is_repetition(const struct conclusion *c, const struct run *run, const struct crashes *all,
                           const struct store_process *p)
 {
     size_t alike = 0;
@@ -189,7 +187,7 @@ static bool is_repetition(const struct conclusion *c, const struct conclusion_ru
     return alike >= ALIKE_MOST;
 }
 
-long crash_find_quit(const struct conclusion *c, const struct conclusion_run *run)
+long crash_find_quit(const struct conclusion *c, const struct run *run)
 {
     const struct failure *f = &c->failure;
     const struct store_process *workload = store_process_find(run->process, run->processes, f->command.process);
@@ -199,7 +197,7 @@ long crash_find_quit(const struct conclusion *c, const struct conclusion_run *ru
     return ends_quit(&f->endings, run->process, run->processes, f->workload.ready->time, until);
 }
 
-struct crashes crash_others(const struct conclusion *c, const struct conclusion_run *run)
+struct crashes crash_others(const struct conclusion *c, const struct run *run)
 {
     struct crashes all = {0};
     if (c->kind >= CONCLUSION_RULE || c->verdict.has_inside_faults || c->verdict.exhaustion)
@@ -221,8 +219,7 @@ struct crashes crash_others(const struct conclusion *c, const struct conclusion_
 }
 
 /* The conclusion as if this crash were the run's only failure. It borrows from `c`, and is to be freed with free(). */
-static struct conclusion *alone_make(const struct conclusion *c, const struct conclusion_run *run,
-                                     const struct store_process *p)
+static struct conclusion *alone_make(const struct conclusion *c, const struct run *run, const struct store_process *p)
 {
     struct conclusion *alone = xmemdup(c, sizeof *c);
     alone->kind = CONCLUSION_CRASH;
@@ -246,7 +243,7 @@ static bool is_like_first(const struct conclusion *c, const struct conclusion *a
     return c->crashed && c->crash_status == alone->crash_status && !has_place;
 }
 
-bool crash_name(const struct conclusion *c, const struct conclusion_run *run, const struct store_process *p,
+bool crash_name(const struct conclusion *c, const struct run *run, const struct store_process *p,
                 struct failed_test *out)
 {
     char how[TEXT_MAX];
@@ -268,7 +265,7 @@ bool crash_name(const struct conclusion *c, const struct conclusion_run *run, co
 
 /* The failpoint, or the member of a killed group, that an earlier release took for the run's crash; NULL if it found
  * another crash first, or none. */
-static const struct store_process *former_crash_find(const struct conclusion *c, const struct conclusion_run *run)
+static const struct store_process *former_crash_find(const struct conclusion *c, const struct run *run)
 {
     struct failure_endings former = c->failure.endings;
     former.conduct = xmemdup(former.conduct, (run->processes + 1) * sizeof *former.conduct);
@@ -301,7 +298,7 @@ static bool yields_to_crash(const struct conclusion *c)
 
 /* Lists of known failures may have the failpoint's fingerprint for this run. It fits any failure of the test, so it is
  * a weak alias. Any member of a killed group may have seemed to die first. */
-static void failpoint_name_keep(struct conclusion *c, const struct conclusion_run *run)
+static void failpoint_name_keep(struct conclusion *c, const struct run *run)
 {
     const struct failure_conduct *conduct = c->failure.endings.conduct;
     const struct store_process *first = conduct && yields_to_crash(c) ? former_crash_find(c, run) : NULL;
@@ -320,7 +317,7 @@ static void failpoint_name_keep(struct conclusion *c, const struct conclusion_ru
 
 /* ---- deaths that version 0.2.0 missed ---- */
 
-bool crash_may_be_new(const struct conclusion *c, const struct conclusion_run *run)
+bool crash_may_be_new(const struct conclusion *c, const struct run *run)
 {
     const struct failure_endings *endings = &c->failure.endings;
     if (!c->verdict.fingerprint.algorithm)
@@ -355,20 +352,29 @@ void crash_aliases_weaken(struct conclusion *c, const struct conclusion *old)
     }
 }
 
-void crash_conclude(struct conclusion *c, const struct conclusion_run *run)
+void crash_conclude(struct conclusion *c, const struct run *run)
 {
     site_conclude(c, run);
     failpoint_name_keep(c, run);
 }
 
-bool crash_extend(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+bool crash_extend(const struct conclusion *c, const struct run *run)
 {
-    const bool has_site = site_extend(c, run, wanted);
+    const bool has_site = may_rename(c) && site_extend(c, run);
     const struct crashes others = crash_others(c, run);
     for (size_t i = 0; i < others.count; i++) {
         struct conclusion *alone = alone_make(c, run, others.process[i]);
-        site_extend(alone, run, wanted);
+        site_extend(alone, run);
         free(alone);
     }
     return has_site;
+}
+
+void crash_explain(struct conclusion *c, const struct run *run)
+{
+    const struct store_process *p = subject_of(c, run);
+    if (!p || c->crash_site.process)
+        return;
+    site_extend(c, run);
+    crash_site_load(&c->crash_site, run->store, p->number);
 }

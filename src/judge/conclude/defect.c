@@ -17,7 +17,7 @@ enum party { PARTY_UNKNOWN, PARTY_TEST, PARTY_PRODUCT };
 
 struct inquiry {
     const struct conclusion *c;
-    const struct conclusion_run *run;
+    const struct run *run;
     struct defect_found *out;
 };
 
@@ -43,7 +43,7 @@ static void defect_set(const struct inquiry *q, enum defect kind, const struct r
 /* A test that has failed or ended leaves the product in a state that nobody has promised to handle. */
 static bool test_was_over(const struct inquiry *q, uint32_t process, uint64_t event)
 {
-    const struct conclusion_run *run = q->run;
+    const struct run *run = q->run;
     const struct store_process *p = store_process_find(run->process, run->processes, process);
     const struct failing_test test = {run->store, run->process, run->processes, &q->c->failure, NULL};
     return p && failure_is_go_test(p) && store_has(run->store, STORE_STREAMS) &&
@@ -352,7 +352,7 @@ static void classify(const struct inquiry *q)
     q->out->is_lost_wakeup = is_lost_wakeup(q);
 }
 
-void defect_classify(struct defect_found *out, const struct conclusion *c, const struct conclusion_run *run)
+void defect_classify(struct defect_found *out, const struct conclusion *c, const struct run *run)
 {
     *out = (struct defect_found){0};
     classify(&(struct inquiry){c, run, out});
@@ -360,20 +360,12 @@ void defect_classify(struct defect_found *out, const struct conclusion *c, const
 
 void defect_read(struct defect_found *out, const char *path)
 {
-    struct drd_error ignored = {0};
-    struct store_process *process = NULL;
-    struct conclusion_run run = {.store = store_open(path, STORE_READ, &ignored)};
+    const struct conclusion_request request = {FOR_STACKS, .is_one_of_many = true, .omits_passing_run = true};
+    RUN_SCOPED *run = run_open(path, NULL);
     struct conclusion c;
     *out = (struct defect_found){0};
-    if (!run.store)
+    if (!run || !conclusion_read(&c, run, &request, NULL))
         return;
-
-    const bool is_listed = store_processes(run.store, &process, &run.processes, &ignored);
-    run.process = process;
-    if (is_listed && conclusion_read(&c, &run, CONCLUSION_QUIET | CONCLUSION_ACCOUNT | CONCLUSION_SOURCE, &ignored)) {
-        defect_classify(out, &c, &run);
-        conclusion_fini(&c);
-    }
-    store_processes_free(process, run.processes);
-    store_close(run.store);
+    defect_classify(out, &c, run);
+    conclusion_fini(&c);
 }

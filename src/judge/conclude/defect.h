@@ -23,9 +23,9 @@ struct defect_found {
 /* Reads the run at `path`. It may replay the run, so no tracer may be open. A damaged run has no defect. */
 void defect_read(struct defect_found *out, const char *path);
 
-/* The same for a conclusion that was read with CONCLUSION_ACCOUNT and CONCLUSION_SOURCE. */
+/* The same for a conclusion that was read FOR_STACKS or FOR_ANSWER. */
 struct conclusion;
-struct conclusion_run;
-void defect_classify(struct defect_found *out, const struct conclusion *c, const struct conclusion_run *run);
+struct run;
+void defect_classify(struct defect_found *out, const struct conclusion *c, const struct run *run);
 
 #endif

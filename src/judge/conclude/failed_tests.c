@@ -28,14 +28,13 @@
 
 _Static_assert(FAILURE_ITEMS <= 64, "a bit for each item");
 
-static const struct store_process *writer_of(const struct conclusion_run *run, const struct failure_item *item)
+static const struct store_process *writer_of(const struct run *run, const struct failure_item *item)
 {
     return store_process_find(run->process, run->processes, item->process);
 }
 
 /* A panic in a goroutine ends a Go test program, and names no test. */
-static bool is_end_of_test_program(const struct conclusion *c, const struct conclusion_run *run,
-                                   const struct failure_item *item)
+static bool is_end_of_test_program(const struct conclusion *c, const struct run *run, const struct failure_item *item)
 {
     const struct store_process *p = writer_of(run, item);
     if (!p || !failure_is_go_test(p) || item->kind == FAILURE_LOG || item->kind == FAILURE_LAST_LINE)
@@ -48,12 +47,12 @@ static bool is_end_of_test_program(const struct conclusion *c, const struct conc
     return true;
 }
 
-static bool is_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item)
+static bool is_test(const struct conclusion *c, const struct run *run, const struct failure_item *item)
 {
     return *item->test || is_end_of_test_program(c, run, item);
 }
 
-static uint64_t event_time(const struct conclusion_run *run, uint32_t process, uint64_t sequence)
+static uint64_t event_time(const struct run *run, uint32_t process, uint64_t sequence)
 {
     uint64_t time = 0;
     stream_time(run->store, process, sequence, &time, NULL);
@@ -85,7 +84,7 @@ static double duration_of(const struct trace_event *event, const char *test, siz
 }
 
 /* When a Go test, or the parent of a subtest, began. 0: it has not ended, or that is not known. */
-static uint64_t test_begin(const struct conclusion_run *run, const struct failure_item *item)
+static uint64_t test_begin(const struct run *run, const struct failure_item *item)
 {
     const struct store_process *p = writer_of(run, item);
     if (!p || !failure_is_go_test(p) || !*item->test)
@@ -124,7 +123,7 @@ static uint64_t item_bit(const struct conclusion *c, const struct failure_item *
     return 0;
 }
 
-static bool may_have_failed(const struct conclusion_run *run, const struct trouble *t, const struct failure_item *item)
+static bool may_have_failed(const struct run *run, const struct trouble *t, const struct failure_item *item)
 {
     const struct store_process *p = store_process_find(run->process, run->processes, t->process);
     const struct store_process *writer = writer_of(run, item);
@@ -139,7 +138,7 @@ static bool may_have_failed(const struct conclusion_run *run, const struct troub
     return !t->until || test_begin(run, item) <= t->until + GO_ROUNDING;
 }
 
-bool failed_test_may_use(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
+bool failed_test_may_use(const struct conclusion *c, const struct run *run, const struct failure_item *item,
                          size_t cluster, const struct step_at *last)
 {
     const struct trouble activity = {
@@ -148,8 +147,7 @@ bool failed_test_may_use(const struct conclusion *c, const struct conclusion_run
 }
 
 /* The first test that failed after the trouble. A test in its process is preferred, since programs run side by side. */
-static const struct failure_item *test_after(const struct conclusion *c, const struct conclusion_run *run,
-                                             const struct trouble *t)
+static const struct failure_item *test_after(const struct conclusion *c, const struct run *run, const struct trouble *t)
 {
     const struct failure_item *best = NULL;
     uint64_t best_time = 0;
@@ -171,7 +169,7 @@ static const struct failure_item *test_after(const struct conclusion *c, const s
     return best;
 }
 
-static const struct failure_item *test_of_finding(const struct conclusion *c, const struct conclusion_run *run,
+static const struct failure_item *test_of_finding(const struct conclusion *c, const struct run *run,
                                                   const struct raft_finding *f, uint64_t excluded)
 {
     const struct raft_witness *first = verdict_first(f);
@@ -191,7 +189,7 @@ static const struct failure_item *test_of_finding(const struct conclusion *c, co
     return test_after(c, run, &t);
 }
 
-static const struct failure_item *test_of_violation(const struct conclusion *c, const struct conclusion_run *run)
+static const struct failure_item *test_of_violation(const struct conclusion *c, const struct run *run)
 {
     const struct verdict *v = &c->verdict;
     return test_of_finding(c, run, v->finding, v->is_after_failure ? item_bit(c, c->failure.item) : 0);
@@ -207,7 +205,7 @@ static bool is_step(const struct conclusion *c, const struct failure_item *item)
 }
 
 /* The test that failed because of what the conclusion found. NULL if there is none. */
-static const struct failure_item *test_explained(const struct conclusion *c, const struct conclusion_run *run)
+static const struct failure_item *test_explained(const struct conclusion *c, const struct run *run)
 {
     const struct verdict *v = &c->verdict;
     if (v->status == VERDICT_VIOLATED && v->finding && verdict_first(v->finding))
@@ -252,8 +250,7 @@ static bool other_add(struct verdict *v, const struct failed_test *test)
     return true;
 }
 
-static struct failed_test test_make(const struct conclusion *c, const struct conclusion_run *run,
-                                    const struct failure_item *item)
+static struct failed_test test_make(const struct conclusion *c, const struct run *run, const struct failure_item *item)
 {
     struct failed_test test = {.item = item};
     fingerprint_test(c, run, item, &test.fingerprint, test.aliases, test.weak_aliases);
@@ -261,7 +258,7 @@ static struct failed_test test_make(const struct conclusion *c, const struct con
     return test;
 }
 
-static void test_add(struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item)
+static void test_add(struct conclusion *c, const struct run *run, const struct failure_item *item)
 {
     const struct failed_test test = test_make(c, run, item);
     other_add(&c->verdict, &test);
@@ -282,7 +279,7 @@ static void violation_add(struct conclusion *c, const struct verdict *v, const s
 }
 
 /* False: the first violation of the cluster has another grade, or there is none. */
-static bool cluster_violation_make(struct verdict *out, const struct conclusion *c, const struct conclusion_run *run,
+static bool cluster_violation_make(struct verdict *out, const struct conclusion *c, const struct run *run,
                                    size_t cluster, enum raft_grade grade)
 {
     const struct raft_finding *f = raft_cluster_finding(c->model, cluster);
@@ -293,7 +290,7 @@ static bool cluster_violation_make(struct verdict *out, const struct conclusion 
 }
 
 /* A possible violation explains no test. It is listed, so that a known failure does not hide it. */
-static void possible_violations_add(struct conclusion *c, const struct conclusion_run *run)
+static void possible_violations_add(struct conclusion *c, const struct run *run)
 {
     struct verdict *v = xmalloc(sizeof *v);
     for (size_t i = 0; i < c->model->clusters; i++) {
@@ -319,42 +316,70 @@ static bool may_share_test(const struct conclusion *c, size_t cluster)
     return false;
 }
 
-/* Lists the violations of the other clusters, and adds the tests that they failed to `explained`. Returns the test of
- * `other_violation`, or NULL. A failed test of a suite with a violation says more than an earlier one without. */
-static const struct failure_item *violations_add(struct conclusion *c, const struct conclusion_run *run,
-                                                 uint64_t *explained)
+/* Makes `v` the violation of another cluster than the conclusion's, and adds the test that it failed to `explained`.
+ * That test may be NULL. False: the cluster has no such violation. */
+static bool other_violation_read(struct verdict *v, const struct failure_item **test, const struct conclusion *c,
+                                 const struct run *run, size_t cluster, uint64_t *explained)
 {
-    if (c->kind != CONCLUSION_VIOLATION || !c->verdict.finding)
-        return NULL;
+    if (cluster == c->verdict.finding->cluster || !cluster_violation_make(v, c, run, cluster, GRADE_SEEN))
+        return false;
+    const struct failure_item *item = test_of_finding(c, run, v->finding, *explained);
+    const bool is_known =
+        text_starts(c->model->cluster[cluster].id, "Test") || test_checks_find(c->verdict.tests, item);
+    const bool is_in_doubt = item && !is_known && may_share_test(c, cluster) && !test_begin(run, item);
+    *test = is_in_doubt ? NULL : item;
+    *explained |= item_bit(c, *test);
+    return true;
+}
 
-    const struct failure_item *subject = NULL;
+static bool is_of_violation(const struct conclusion *c)
+{
+    return c->kind == CONCLUSION_VIOLATION && c->verdict.finding;
+}
+
+static bool do_tests_count(const struct conclusion *c)
+{
+    return conclusion_is_red(c) && !c->verdict.has_inside_faults;
+}
+
+static void violations_add(struct conclusion *c, const struct run *run, uint64_t *explained)
+{
+    const struct failure_item *test;
     struct verdict *v = xmalloc(sizeof *v);
-    for (size_t i = 0; i < c->model->clusters; i++) {
-        if (i == c->verdict.finding->cluster || !cluster_violation_make(v, c, run, i, GRADE_SEEN))
-            continue;
-        const struct failure_item *item = test_of_finding(c, run, v->finding, *explained);
-        const bool is_known = text_starts(c->model->cluster[i].id, "Test") || test_checks_find(c->verdict.tests, item);
-        if (item && !is_known && may_share_test(c, i) && !test_begin(run, item))
-            item = NULL;
-        *explained |= item_bit(c, item);
-        violation_add(c, v, item);
-
-        const bool is_first = item == c->failure.item;
-        const bool may_be_subject =
-            is_first ? !subject_precedes(c, run, v) : !subject && test_checks_find(c->verdict.tests, item);
-        if (c->verdict.is_violation_apart && item && may_be_subject) {
-            free(c->verdict.other_violation);
-            c->verdict.other_violation = xmemdup(v, sizeof *v);
-            subject = item;
-        }
+    for (size_t i = 0; is_of_violation(c) && i < c->model->clusters; i++) {
+        if (other_violation_read(v, &test, c, run, i, explained))
+            violation_add(c, v, test);
     }
     free(v);
-    return subject;
+}
+
+/* A failed test of a suite with a violation says more than an earlier one without. */
+void failed_tests_choose_violation(struct conclusion *c, const struct run *run)
+{
+    if (!is_of_violation(c) || !do_tests_count(c))
+        return;
+
+    uint64_t explained = item_bit(c, test_of_violation(c, run));
+    const struct failure_item *test, *subject = NULL;
+    struct verdict *v = xmalloc(sizeof *v);
+    for (size_t i = 0; i < c->model->clusters; i++) {
+        if (!other_violation_read(v, &test, c, run, i, &explained) || !test)
+            continue;
+        const bool is_first = test == c->failure.item;
+        if (is_first ? subject_precedes(c, run, v) : subject || !test_checks_find(c->verdict.tests, test))
+            continue;
+        free(c->verdict.other_violation);
+        c->verdict.other_violation = xmemdup(v, sizeof *v);
+        subject = test;
+    }
+    free(v);
+    if (subject && subject != c->failure.item)
+        c->item = subject;
 }
 
 /* A broken promise and a violation are two failures. But a workload's lost write stands for a violation, which the same
  * fault has usually caused. A service has the link checked, by promise_rename. */
-static void promise_separate(struct conclusion *c, const struct conclusion_run *run)
+static void promise_separate(struct conclusion *c, const struct run *run)
 {
     struct verdict *v = &c->verdict;
     const struct promise *p = v->promise;
@@ -374,7 +399,7 @@ static void promise_separate(struct conclusion *c, const struct conclusion_run *
     free(violation);
 }
 
-static void unreadable_add(struct conclusion *c, const struct conclusion_run *run)
+static void unreadable_add(struct conclusion *c, const struct run *run)
 {
     const struct workload_log *log = &c->failure.workload;
     for (size_t i = 0; c->verdict.is_service && log->broken && i < log->events; i++) {
@@ -389,8 +414,7 @@ static void unreadable_add(struct conclusion *c, const struct conclusion_run *ru
 }
 
 /* munit aborts the child of a test at its first failed check, so the failed test stands for that abort. */
-static bool has_aborted_at_check(const struct conclusion *c, const struct conclusion_run *run,
-                                 const struct store_process *p)
+static bool has_aborted_at_check(const struct conclusion *c, const struct run *run, const struct store_process *p)
 {
     const int status = c->failure.endings.status[p - run->process];
     if (!WIFSIGNALED(status) || WTERMSIG(status) != SIGABRT)
@@ -402,12 +426,12 @@ static bool has_aborted_at_check(const struct conclusion *c, const struct conclu
     return false;
 }
 
-static void crashes_add(struct conclusion *c, const struct conclusion_run *run, bool do_tests_count)
+static void crashes_add(struct conclusion *c, const struct run *run)
 {
     struct failed_test other;
     const struct crashes all = crash_others(c, run);
     for (size_t i = 0; i < all.count; i++) {
-        if (do_tests_count && has_aborted_at_check(c, run, all.process[i]))
+        if (do_tests_count(c) && has_aborted_at_check(c, run, all.process[i]))
             continue;
         if (crash_name(c, run, all.process[i], &other))
             other_add(&c->verdict, &other);
@@ -426,7 +450,7 @@ static bool is_listed(const struct conclusion *c, const struct failure_item *ste
     return is_first || (c->crashed && c->crashed->number == step->process);
 }
 
-static void steps_add(struct conclusion *c, const struct conclusion_run *run)
+static void steps_add(struct conclusion *c, const struct run *run)
 {
     const struct failure *f = &c->failure;
     for (const struct failure_step *step = f->step; step < f->step + f->steps; step++) {
@@ -447,14 +471,14 @@ static void steps_add(struct conclusion *c, const struct conclusion_run *run)
 }
 
 /* A violation inside a test program that passed is not why the command failed. */
-static bool has_violation_passed(const struct conclusion *c, const struct conclusion_run *run)
+static bool has_violation_passed(const struct conclusion *c, const struct run *run)
 {
     const struct raft_witness *w = c->verdict.finding ? verdict_first(c->verdict.finding) : NULL;
     const struct store_process *p = w ? store_process_find(run->process, run->processes, w->process) : NULL;
     return p && failure_is_go_test(p) && store_process_is_helper(p) && !c->failure.endings.status[p - run->process];
 }
 
-bool failed_tests_exclude_violation(const struct conclusion *c, const struct conclusion_run *run)
+bool failed_tests_exclude_violation(const struct conclusion *c, const struct run *run)
 {
     const struct verdict *v = &c->verdict;
     if (!verdict_first(v->finding) || test_of_violation(c, run))
@@ -479,7 +503,7 @@ static void others_restore(struct verdict *v, struct store *s)
     free(text);
 }
 
-static void tests_add(struct conclusion *c, const struct conclusion_run *run, uint64_t explained)
+static void tests_add(struct conclusion *c, const struct run *run, uint64_t explained)
 {
     const bool is_first_apart = c->verdict.finding && (c->verdict.is_after_failure || has_violation_passed(c, run));
     for (const struct failure_item *item = c->failure.item; item < c->failure.item + c->failure.items; item++) {
@@ -499,7 +523,7 @@ static void tests_add(struct conclusion *c, const struct conclusion_run *run, ui
 }
 
 /* A stall or a node's crash stands for all errors of the test that it has failed. */
-static void further_errors_add(struct conclusion *c, const struct conclusion_run *run, uint64_t explained)
+static void further_errors_add(struct conclusion *c, const struct run *run, uint64_t explained)
 {
     const uint64_t covered = stalls_failure(c->verdict.stalls) ? explained : explained & ~item_bit(c, c->item);
     for (size_t i = 0; i < c->failure.furthers; i++) {
@@ -524,7 +548,7 @@ static bool has_crash_listed(const struct verdict *v)
     return false;
 }
 
-static void follower_add(struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item)
+static void follower_add(struct conclusion *c, const struct run *run, const struct failure_item *item)
 {
     if (item && message_quotes_violation(item->message, c->model))
         return;
@@ -538,7 +562,7 @@ static void follower_add(struct conclusion *c, const struct conclusion_run *run,
 
 /* A violation came before these tests failed. That order is no link, because a passing run may have the violation too.
  * So they keep the fingerprints that they would have without it. A node's crash stands for a failed script. */
-static void followers_add(struct conclusion *c, const struct conclusion_run *run, uint64_t tests)
+static void followers_add(struct conclusion *c, const struct run *run, uint64_t tests)
 {
     bool has_test = false;
     for (const struct failure_item *item = c->failure.item; item < c->failure.item + c->failure.items; item++) {
@@ -551,24 +575,23 @@ static void followers_add(struct conclusion *c, const struct conclusion_run *run
 }
 
 /* `test` is the test that the conclusion explains, or NULL. */
-static void command_failures_add(struct conclusion *c, const struct conclusion_run *run,
-                                 const struct failure_item *test, uint64_t explained)
+static void command_failures_add(struct conclusion *c, const struct run *run, const struct failure_item *test,
+                                 uint64_t explained)
 {
     const bool is_named_by_cluster = c->kind == CONCLUSION_VIOLATION && is_step(c, c->item);
     if (c->item && (*c->item->test || is_named_by_cluster))
         c->item = test;
     tests_add(c, run, explained);
-    const bool is_violation = c->kind == CONCLUSION_VIOLATION && c->verdict.finding;
-    if (is_violation)
+    if (is_of_violation(c))
         followers_add(c, run, explained);
-    further_errors_add(c, run, is_violation ? 0 : explained);
+    further_errors_add(c, run, is_of_violation(c) ? 0 : explained);
     if (!workload_is_present(&c->failure.workload))
         steps_add(c, run);
     if (c->failure.items == FAILURE_ITEMS && c->failure.more)
         unlisted_add(&c->verdict);
 }
 
-void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run)
+void failed_tests_conclude(struct conclusion *c, const struct run *run)
 {
     if (store_fact(run->store, STORED_OTHERS, NULL, 0)) {
         possible_violations_add(c, run); /* The stored names have no grade. */
@@ -576,20 +599,17 @@ void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *ru
         return;
     }
 
-    const bool do_tests_count = conclusion_is_red(c) && !c->verdict.has_inside_faults;
-    const struct failure_item *test = do_tests_count ? test_explained(c, run) : NULL;
+    const struct failure_item *test = do_tests_count(c) ? test_explained(c, run) : NULL;
     uint64_t explained = item_bit(c, test);
-    const struct failure_item *subject = violations_add(c, run, &explained);
+    violations_add(c, run, &explained);
     promise_separate(c, run);
     unreadable_add(c, run);
-    crashes_add(c, run, do_tests_count);
-    if (do_tests_count)
+    crashes_add(c, run);
+    if (do_tests_count(c))
         command_failures_add(c, run, test, explained);
     possible_violations_add(c, run);
-    if (do_tests_count)
+    if (do_tests_count(c))
         failed_tests_separate(c);
-    if (subject && subject != c->failure.item)
-        c->item = subject;
 }
 
 void failed_tests_add_cut_off(struct verdict *v)

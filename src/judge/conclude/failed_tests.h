@@ -23,19 +23,20 @@ struct failed_test {
     char weak_aliases[FINGERPRINT_ALIASES]; /* those that a different failure may have too */
 };
 
-/* Fills in c->verdict.other and other_violation, once the kind of the conclusion is final. No two failures have the
- * same fingerprint. */
-void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run);
+/* Fills in c->verdict.other, once the kind of the conclusion is final. No two failures have the same fingerprint. */
+void failed_tests_conclude(struct conclusion *c, const struct run *run);
+/* For a violation that is set apart: sets verdict.other_violation, if a failed test has one in its own cluster. */
+void failed_tests_choose_violation(struct conclusion *c, const struct run *run);
 /* Lists a test that was cut off in a run which has failed anyway. */
 void failed_tests_add_cut_off(struct verdict *v);
 /* Whether the violation of c->verdict has failed no test, and is not why the command failed. */
-bool failed_tests_exclude_violation(const struct conclusion *c, const struct conclusion_run *run);
+bool failed_tests_exclude_violation(const struct conclusion *c, const struct run *run);
 /* `old` is the same run, read by an earlier rule. Each of its fingerprints becomes an alias of the same failure. */
 void failed_tests_alias(struct conclusion *c, const struct conclusion *old);
 /* Drops the aliases of the first failure that name another failure of the run. */
 void failed_tests_separate(struct conclusion *c);
 /* False if the cluster, whose last step is given, is known to be another test's. Accepts NULL for `item`. */
-bool failed_test_may_use(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
+bool failed_test_may_use(const struct conclusion *c, const struct run *run, const struct failure_item *item,
                          size_t cluster, const struct step_at *last);
 /* Whether it is only the fingerprint of the failure that the account tells, which follows a violation. */
 bool failed_test_is_told(const struct verdict *v, const struct failed_test *t);

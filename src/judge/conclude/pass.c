@@ -11,25 +11,22 @@
 
 /* A test of a suite may forget to stop a server. All tests have ended then, unlike after a script that only starts a
  * cluster. */
-bool pass_has_only_leftovers(const struct conclusion *c, const struct conclusion_run *run)
+bool pass_has_only_leftovers(const struct conclusion *c, const struct run *run)
 {
     if (!text_is(c->state, "incomplete") || c->failure.failed || c->failure.command.end != FAILURE_END_EXIT)
         return false;
 
-    struct suite suite;
     size_t leftovers = 0;
     size_t others = 0;
-    suite_read(&suite, run->store);
     for (const struct store_process *p = run->process; p < run->process + run->processes; p++) {
         if (p->complete)
             continue;
-        const struct suite_test *test = suite_test_at(&suite, p->number, 0);
+        const struct suite_test *test = suite_test_at(suite_of(run->store), p->number, 0);
         const bool has_outlived = p->incomplete_reason && text_is(p->incomplete_reason, OUTLIVED_REASON);
         const bool is_leftover = has_outlived && test && !suite_test_is_red(test);
         leftovers += is_leftover;
         others += !is_leftover;
     }
-    suite_fini(&suite);
     return leftovers && !others;
 }
 
@@ -81,7 +78,7 @@ void pass_decide(struct conclusion *c)
     c->verdict.outcome = outcome_of(c);
 }
 
-void pass_conclude(struct conclusion *c, const struct conclusion_run *run, const struct completion_query *q)
+void pass_conclude(struct conclusion *c, const struct run *run, const struct completion_query *q)
 {
     struct verdict *v = &c->verdict;
     pass_decide(c);

@@ -9,8 +9,8 @@ void pass_decide(struct conclusion *c);
 /* Adds the gaps that only the end of the run shows. Call it before the failure is chosen. */
 void pass_end_note(struct conclusion *c, struct store *s);
 /* Like pass_decide, but a pass also needs a test that ran to its end. That may take a replay. */
-void pass_conclude(struct conclusion *c, const struct conclusion_run *run, const struct completion_query *q);
+void pass_conclude(struct conclusion *c, const struct run *run, const struct completion_query *q);
 /* Whether the run is incomplete only because tests that passed have left processes running. */
-bool pass_has_only_leftovers(const struct conclusion *c, const struct conclusion_run *run);
+bool pass_has_only_leftovers(const struct conclusion *c, const struct run *run);
 
 #endif

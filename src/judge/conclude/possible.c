@@ -24,7 +24,7 @@ static bool has_other_subject(const struct conclusion *c, enum raft_grade grade)
     return c->kind != CONCLUSION_HEALTHY;
 }
 
-static void subject_make(struct conclusion *c, const struct conclusion_run *run, const struct verdict *possible)
+static void subject_make(struct conclusion *c, const struct run *run, const struct verdict *possible)
 {
     struct verdict *v = &c->verdict;
     v->finding = possible->finding;
@@ -37,7 +37,7 @@ static void subject_make(struct conclusion *c, const struct conclusion_run *run,
     fingerprint_restore(c, run->store);
 }
 
-void possible_conclude(struct conclusion *c, const struct conclusion_run *run)
+void possible_conclude(struct conclusion *c, const struct run *run)
 {
     struct verdict *v = &c->verdict;
     const struct raft_finding *f = raft_finding_first(c->model);

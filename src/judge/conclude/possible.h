@@ -6,6 +6,6 @@
 
 /* Follows conclusion_judge. If nothing failed, the violation becomes the verdict's finding. Otherwise it becomes
  * verdict.possible. */
-void possible_conclude(struct conclusion *c, const struct conclusion_run *run);
+void possible_conclude(struct conclusion *c, const struct run *run);
 
 #endif

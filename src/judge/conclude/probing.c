@@ -57,18 +57,18 @@ static bool can_replay(struct store *s)
     return !derived_is_hidden(s) && store_has(s, STORE_STREAMS) && !store_is_unfinished(s);
 }
 
-static struct probe_request request_of(const struct conclusion_run *run, unsigned wanted)
+static struct probe_request request_of(const struct run *run)
 {
-    return (struct probe_request){run->store, run->process, run->processes,
-                                  .progress = wanted & CONCLUSION_QUIET ? NULL : bar_step, .is_implicit = true};
+    return (struct probe_request){run->store, run->process, run->processes, .progress = bar_step, .is_implicit = true};
 }
 
 /* The facts will show which entry has the value that a workload lost. */
-static struct probe_request request_for(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+static struct probe_request request_for(const struct conclusion *c, const struct run *run,
+                                        const struct probing *probing)
 {
-    struct probe_request r = request_of(run, wanted);
+    struct probe_request r = request_of(run);
     r.sought = c->failure.workload.broken ? c->failure.workload.broken->line.data : NULL;
-    r.keeps_origins = !(wanted & CONCLUSION_QUIET); /* Nobody asks about most runs of a search. */
+    r.keeps_origins = probing->keeps_origins;
     return r;
 }
 
@@ -287,7 +287,7 @@ static bool rest_read(struct conclusion *c, struct probe_request r, bool is_prob
     return is_applied;
 }
 
-static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigned wanted)
+static bool shipped_extend(struct conclusion *c, struct probe_request r, enum probing_depth depth)
 {
     struct verdict *v = &c->verdict;
     const struct raft_model *m = c->model;
@@ -296,7 +296,7 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
     const bool is_generic = sources_lack_state(r.store); /* Probes see more. */
     const bool is_blind =
         is_generic || (v->status == VERDICT_UNKNOWN && !m->findings && (is_unseen || m->shared.processes));
-    const bool wants_more = wanted & CONCLUSION_APPLIES || (wanted & CONCLUSION_READS && verifies_leader(m));
+    const bool wants_more = depth == PROBING_FOR_APPLIES || (depth == PROBING_FOR_READS && verifies_leader(m));
     const bool lacks_applies = (is_suspect(c) || (wants_more && !m->findings)) && !v->record.evidence.applies;
     const bool lacks_state = !is_generic && lacks_whole_state(c, &r);
     if (is_probed && !lacks_state && !probe_is_stale(&r))
@@ -320,9 +320,9 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
 }
 
 /* The user's own file always applies. If it does not fit, a run without probed facts still gets the shipped files. */
-static bool files_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+static bool files_extend(struct conclusion *c, const struct run *run, const struct probing *probing)
 {
-    struct probe_request r = request_for(c, run, wanted);
+    struct probe_request r = request_for(c, run, probing);
     struct own_probes own;
     own_file_set(&r, &own);
     if (r.text && *own.far_path)
@@ -334,13 +334,12 @@ static bool files_extend(struct conclusion *c, const struct conclusion_run *run,
     const bool is_applied = r.text && (!is_probed || probe_is_stale(&r)) && facts_read(c, &r);
     free(own.text);
     r.text = NULL;
-    return is_applied || (!keeps_facts && shipped_extend(c, r, wanted));
+    return is_applied || (!keeps_facts && shipped_extend(c, r, probing->depth));
 }
 
-static bool guess_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
-                         struct guessing *guessing)
+static bool guess_extend(struct conclusion *c, const struct run *run, struct probing *probing)
 {
-    const struct probe_request r = request_for(c, run, wanted);
+    const struct probe_request r = request_for(c, run, probing);
     /* An adapter may take a project's own protobuf messages for those of a library. */
     const bool lacks_state = !c->model->nodes || has_test_program(c->model) || sources_lack_state(run->store);
     /* The guess does not know a library's habits. So it replaces a shipped file only if a failure has no cause, or if
@@ -348,15 +347,15 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
     const bool is_unexplained = conclusion_is_red(c) && !c->verdict.cause.rule_break;
     const bool is_undecided = is_unexplained || has_possible_violation(c->model);
     const bool is_needed = lacks_state || (is_undecided && verdict_gap(&c->verdict, GAP_C_LIBRARY));
-    const bool is_applied = guessing_extend(c, &r, is_needed, guessing);
+    const bool is_applied = guessing_extend(c, &r, is_needed, &probing->guessing);
     progress_finish(&bar);
-    if (is_applied && guessing->is_first_native)
+    if (is_applied && probing->guessing.is_first_native)
         former_names_keep(c, run->store);
     return is_applied;
 }
 
 /* A finding may rest on a state that the test has set by hand. */
-static bool test_writes_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+static bool test_writes_extend(struct conclusion *c, const struct run *run, const struct probing *probing)
 {
     const struct raft_model *m = c->model;
     if ((!m->findings && !m->breaks) || !sources_use_probes(run->store))
@@ -369,7 +368,7 @@ static bool test_writes_extend(struct conclusion *c, const struct conclusion_run
             is_accused[recorded - run->process] = true;
     }
 
-    struct probe_request r = request_for(c, run, wanted);
+    struct probe_request r = request_for(c, run, probing);
     char *name = store_fact_text(run->store, OWN_PROBES_NAME_FACT);
     char *text = *name ? probe_text_in_use(run->store) : NULL;
     r.name = name;
@@ -414,9 +413,9 @@ static bool sources_extend(struct conclusion *c, struct store *s)
     return true;
 }
 
-static void library_report(struct verdict *v, const struct conclusion_run *run)
+static void library_report(struct verdict *v, const struct run *run)
 {
-    const struct probe_request r = request_of(run, CONCLUSION_QUIET);
+    const struct probe_request r = request_of(run);
     char package[RAFT_NODE_NAME];
     if (probe_has_file(&r, PROBE_NEEDS_LINK, package))
         verdict_gap_add(v, GAP_LIBRARY, "a program links %s, but no node of it was read", package);
@@ -427,10 +426,9 @@ static bool needs_decryption(struct store *s)
     return !store_fact(s, PLAIN_TEXT_FACT, NULL, 0) && plain_text_is_needed(s);
 }
 
-static bool decrypt(const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
+static bool decrypt(const struct run *run, struct drd_error *e)
 {
-    const struct probe_request r = {run->store, run->process, run->processes,
-                                    .progress = wanted & CONCLUSION_QUIET ? NULL : bar_step};
+    const struct probe_request r = {run->store, run->process, run->processes, .progress = bar_step};
     bar = (struct progress){.what = "decrypting TLS"};
     const bool is_stored = probe_decrypt(&r, e);
     progress_finish(&bar);
@@ -438,27 +436,26 @@ static bool decrypt(const struct conclusion_run *run, unsigned wanted, struct dr
     return is_stored;
 }
 
-static bool tls_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+static bool tls_extend(struct conclusion *c, const struct run *run)
 {
     struct drd_error why = {0};
     const bool was_decrypted = store_fact(run->store, PLAIN_TEXT_FACT, why.message, sizeof why.message);
-    if (!was_decrypted && c->has_tls && decrypt(run, wanted, &why))
+    if (!was_decrypted && c->has_tls && decrypt(run, &why))
         return true;
     if (*why.message)
         verdict_gap_add(&c->verdict, GAP_TLS, "%s", why.message);
     return false;
 }
 
-bool probing_decrypt(const struct conclusion_run *run, struct drd_error *e)
+bool probing_decrypt(const struct run *run, struct drd_error *e)
 {
-    return !can_replay(run->store) || !needs_decryption(run->store) || decrypt(run, 0, e);
+    return !can_replay(run->store) || !needs_decryption(run->store) || decrypt(run, e);
 }
 
 /* Samples at calls have no messages, so the join need not wait until another pass has shown that. */
-static bool probes_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
-                          struct guessing *guessing)
+static bool probes_extend(struct conclusion *c, const struct run *run, struct probing *probing)
 {
-    if (!files_extend(c, run, wanted) && !guess_extend(c, run, wanted, guessing) && !test_writes_extend(c, run, wanted))
+    if (!files_extend(c, run, probing) && !guess_extend(c, run, probing) && !test_writes_extend(c, run, probing))
         return false;
     struct source_hint hint = c->hint;
     hint.has_probed_state = true;
@@ -467,21 +464,21 @@ static bool probes_extend(struct conclusion *c, const struct conclusion_run *run
     return true;
 }
 
-bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct guessing *guessing)
+bool probing_extend(struct conclusion *c, const struct run *run, struct probing *probing)
 {
     char former[FINGERPRINT_ALIASES];
     if (!derived_is_hidden(run->store) && store_fact(run->store, FORMER_NAMES, former, sizeof former))
         fingerprint_aliases_add(c, former);
-    if (guessing_hide(c, run->store, guessing))
+    if (guessing_hide(c, run->store, &probing->guessing))
         return true;
     if (sources_may_have_lines(run->store, &c->hint) &&
         sources_derive(run->store, &c->hint)) /* Printed lines cost no replay. */
         return true;
     const bool is_unchecked = c->verdict.is_service && !c->model->nodes;
-    if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY && !is_unchecked && !is_suspect(c))
+    if (probing->depth == PROBING_IF_FAILED && c->kind == CONCLUSION_HEALTHY && !is_unchecked && !is_suspect(c))
         return false;
     if (can_replay(run->store) &&
-        (tls_extend(c, run, wanted) || probes_extend(c, run, wanted, guessing) || sources_extend(c, run->store)))
+        (tls_extend(c, run) || probes_extend(c, run, probing) || sources_extend(c, run->store)))
         return true;
     const bool has_traffic = verdict_gap(&c->verdict, GAP_UNREAD_NODES) || c->model->shared.nobodys;
     if (!c->model->nodes && !has_traffic && store_has(run->store, STORE_STREAMS))
@@ -497,7 +494,7 @@ static bool shipped_may_extend(const struct probe_request *r)
     return probe_has_file(r, PROBE_NEEDS_NODES, NULL) && probe_debug_information_check(r, &lack);
 }
 
-bool probing_may_extend(const struct conclusion_run *run)
+bool probing_may_extend(const struct run *run)
 {
     struct probe_request r = {.store = run->store, .process = run->process, .processes = run->processes};
     struct own_probes own;

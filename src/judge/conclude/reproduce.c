@@ -115,7 +115,7 @@ bool reproduce_can_stop_at(const char *path, const char *event)
 {
     struct drd_error ignored = {0};
     struct store *s = store_open(path, STORE_READ, &ignored);
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     uint32_t number = 1; /* the command */
     uint64_t sequence;
@@ -123,7 +123,6 @@ bool reproduce_can_stop_at(const char *path, const char *event)
     if (can && *event)
         can = event_find(s, event, &number, &sequence, &ignored);
     can = can && replay_is_possible(s, process, count, number, &ignored);
-    store_processes_free(process, count);
     store_close(s);
     return can;
 }

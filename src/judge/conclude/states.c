@@ -88,17 +88,16 @@ static bool can_replay(struct store *s)
     return store_has(s, STORE_STREAMS) && !store_is_unfinished(s);
 }
 
-static struct states_report *report_get(const struct conclusion_run *run, unsigned wanted, bool is_asked)
+static struct states_report *report_get(const struct run *run, bool is_asked, bool explains)
 {
     struct own_probes own;
     own_probes_find(run->store, &own);
     struct allowance allowance = allowance_begin("the nodes' data", run->process, run->processes);
     allowance.limit *= is_asked ? ALLOWANCES_IF_ASKED : 1;
     const struct states_request request = {
-        {run->store, run->process, run->processes, own.name, own.text,
-         .progress = wanted & CONCLUSION_QUIET ? NULL : bar_step, .is_implicit = true},
+        {run->store, run->process, run->processes, own.name, own.text, .progress = bar_step, .is_implicit = true},
         allowance,
-        .explains = wanted & CONCLUSION_SOURCE,
+        .explains = explains,
         .rehearses = states_option_is_carried(run->store),
         .is_known = is_known,
     };
@@ -114,7 +113,7 @@ static struct states_report *report_get(const struct conclusion_run *run, unsign
     return report;
 }
 
-static void option_suggest(struct verdict *v, const struct conclusion_run *run)
+static void option_suggest(struct verdict *v, const struct run *run)
 {
     const struct probe_request request = {.store = run->store, .process = run->process, .processes = run->processes};
     if (verdict_gap(v, GAP_STATES) && can_replay(run->store) && states_may_exist(&request))
@@ -200,14 +199,9 @@ static void states_gaps_add(struct verdict *v)
     }
 }
 
-static bool is_shown(unsigned wanted)
+static bool wants_lead(const struct conclusion *c, const struct run *run)
 {
-    return (wanted & CONCLUSION_ACCOUNT) && (wanted & CONCLUSION_SOURCE);
-}
-
-static bool wants_lead(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
-{
-    return is_shown(wanted) && conclusion_is_red(c) && !derived_is_hidden(run->store);
+    return conclusion_is_red(c) && !derived_is_hidden(run->store);
 }
 
 static bool has_violation(const struct verdict *v)
@@ -215,9 +209,9 @@ static bool has_violation(const struct verdict *v)
     return v->status == VERDICT_VIOLATED || v->finding || v->autopsy;
 }
 
-bool states_lead_is_due(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+bool states_lead_is_due(const struct conclusion *c, const struct run *run)
 {
-    if (c->verdict.states || !wants_lead(c, run, wanted) || has_violation(&c->verdict) || !can_replay(run->store))
+    if (c->verdict.states || !wants_lead(c, run) || has_violation(&c->verdict) || !can_replay(run->store))
         return false;
 
     struct own_probes own;
@@ -229,17 +223,9 @@ bool states_lead_is_due(const struct conclusion *c, const struct conclusion_run 
     return may_exist;
 }
 
-void states_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+static void report_add(struct verdict *v, const struct run *run, bool is_asked, bool explains)
 {
-    struct verdict *v = &c->verdict;
-    const bool is_asked = states_option_is_set(run->store);
-    const bool is_lead = wants_lead(c, run, wanted);
-    if (is_shown(wanted) && !is_asked && !is_lead)
-        option_suggest(v, run);
-    const bool is_wanted = is_asked || (is_lead && !(wanted & CONCLUSION_NO_LEAD));
-    if (!is_wanted || has_violation(v))
-        return;
-    struct states_report *report = report_get(run, wanted, is_asked);
+    struct states_report *report = has_violation(v) ? NULL : report_get(run, is_asked, explains);
     if (!report)
         return;
 
@@ -250,8 +236,24 @@ void states_conclude(struct conclusion *c, const struct conclusion_run *run, uns
             v->states->shown[v->states->count++] = &report->difference[i];
     }
     states_gaps_add(v);
-    if (is_asked && v->states->count && !v->promise)
+}
+
+void states_conclude(struct conclusion *c, const struct run *run, bool explains)
+{
+    struct verdict *v = &c->verdict;
+    report_add(v, run, true, explains);
+    if (v->states && v->states->count && !v->promise)
         verdict_take(c);
+}
+
+void states_lead_add(struct conclusion *c, const struct run *run)
+{
+    if (states_option_is_set(run->store))
+        return;
+    if (wants_lead(c, run))
+        report_add(&c->verdict, run, false, true);
+    else
+        option_suggest(&c->verdict, run);
 }
 
 void states_free(struct compared_states *s)

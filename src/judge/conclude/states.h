@@ -21,11 +21,14 @@ struct compared_states {
  */
 void states_silence(bool (*is_known)(const void *context, const char *fingerprint), const void *context);
 
-/* Sets c->verdict.states. It must come last, since it may replace the kind and the fingerprint of the conclusion. */
-void states_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
-/* Whether CONCLUSION_NO_LEAD has left out a comparison. Another states_conclude without that flag then adds only
- * c->verdict.states and gaps. */
-bool states_lead_is_due(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
+/* For --states. Sets c->verdict.states, and may replace the kind and the fingerprint of the conclusion. With
+ * `explains`, replays also look for the line of a difference. */
+void states_conclude(struct conclusion *c, const struct run *run, bool explains);
+/* Without --states, a failed run gets the comparison as a lead, which adds only c->verdict.states and gaps. Any other
+ * run gets the advice to ask for it. */
+void states_lead_add(struct conclusion *c, const struct run *run);
+/* Whether that would take replays. */
+bool states_lead_is_due(const struct conclusion *c, const struct run *run);
 void states_free(struct compared_states *s); /* accepts NULL */
 bool states_are_verdict(const struct verdict *v);
 void states_fingerprint(const struct states_difference *d, struct verdict_fingerprint *out);

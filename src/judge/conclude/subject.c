@@ -10,7 +10,7 @@
 #include "verdict/last_steps.h"
 #include "verdict/test_checks.h"
 
-static bool precedes_violation(const struct moment *m, const struct conclusion_run *run, const struct verdict *v)
+static bool precedes_violation(const struct moment *m, const struct run *run, const struct verdict *v)
 {
     const struct raft_break *b = v->cause.rule_break;
     const struct raft_finding *f = v->finding;
@@ -25,14 +25,14 @@ static bool precedes_violation(const struct moment *m, const struct conclusion_r
     return false;
 }
 
-bool subject_precedes(const struct conclusion *c, const struct conclusion_run *run, const struct verdict *v)
+bool subject_precedes(const struct conclusion *c, const struct run *run, const struct verdict *v)
 {
     return precedes_violation(&c->moment, run, v);
 }
 
 /* A test checks its history long after the harm. And a counter that goes back changes no entry and no state: if that
  * followed, the run would have a graver finding. */
-static bool cannot_explain_answer(const struct conclusion_run *run, const struct verdict *v)
+static bool cannot_explain_answer(const struct run *run, const struct verdict *v)
 {
     if (!v->checked)
         return false;
@@ -42,7 +42,7 @@ static bool cannot_explain_answer(const struct conclusion_run *run, const struct
     return precedes_violation(&(struct moment){.source = MOMENT_CALL, .at = *answer}, run, v);
 }
 
-static bool excludes_violation(const struct conclusion *c, const struct conclusion_run *run)
+static bool excludes_violation(const struct conclusion *c, const struct run *run)
 {
     const struct verdict *v = &c->verdict;
     if (!v->finding)
@@ -89,11 +89,13 @@ static void rule_separate(struct conclusion *c)
     m->breaks = count;
 }
 
-void subject_separate(struct conclusion *c, const struct conclusion_run *run)
+void subject_separate(struct conclusion *c, const struct run *run)
 {
     struct verdict *v = &c->verdict;
-    v->tests = v->autopsy ? NULL : test_checks_read(v, run->store);
+    conclusion_tests(c, run);
     v->is_violation_apart = excludes_violation(c, run);
+    if (v->is_violation_apart)
+        failed_tests_choose_violation(c, run);
     const struct raft_break *before = v->cause.rule_break;
     if (c->failure.failed && !v->has_inside_faults)
         rule_separate(c);
@@ -116,7 +118,7 @@ static int latest_node(const struct verdict *v, size_t cluster)
 }
 
 /* A test may have several clusters or Raft groups. That of a stuck node counts, or else that with the last step. */
-const struct raft_cluster *subject_cluster(const struct conclusion *c, const struct conclusion_run *run)
+const struct raft_cluster *subject_cluster(const struct conclusion *c, const struct run *run)
 {
     const struct verdict *v = &c->verdict;
     if (verdict_violation(v))

@@ -246,7 +246,7 @@ static void test_name_restore(const char *test, char *who, size_t size)
 
 static void item_parts(struct parts *p, const struct subject *n)
 {
-    const struct conclusion_run *run = n->run;
+    const struct run *run = n->run;
     if (n->is_first_version)
         phrase_make(run->process, run->processes, n->item->message, p->words, sizeof p->words);
     else if (*n->item->whole)
@@ -440,19 +440,19 @@ static void name_subject(name_fn name, struct subject n, struct verdict_fingerpr
     name_after_statement(name, n, out, aliases, weak);
 }
 
-static void name_failure(name_fn name, struct conclusion *c, const struct conclusion_run *run, rule_fn rule)
+static void name_failure(name_fn name, struct conclusion *c, const struct run *run, rule_fn rule)
 {
     struct subject n = {c, run, c->item, .rule = rule, .has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT};
     name_subject(name, n, &c->verdict.fingerprint, c->aliases, c->weak_aliases);
     fingerprint_alias_kill_notice(name, n, c);
 }
 
-void fingerprint_check_by(struct conclusion *c, const struct conclusion_run *run, rule_fn rule)
+void fingerprint_check_by(struct conclusion *c, const struct run *run, rule_fn rule)
 {
     name_failure(name_check, c, run, rule);
 }
 
-void fingerprint_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
+void fingerprint_test(const struct conclusion *c, const struct run *run, const struct failure_item *item,
                       struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES],
                       char weak[FINGERPRINT_ALIASES])
 {
@@ -472,7 +472,7 @@ void fingerprint_of_output(const struct fingerprint_output *o, struct verdict_fi
 {
     struct conclusion *c = xcalloc(1, sizeof *c);
     const struct store_process writer = {.number = o->failure->command.process, .exe = xstrdup(o->program)};
-    const struct conclusion_run run = {.process = &writer, .processes = 1};
+    const struct run run = {.process = &writer, .processes = 1};
     c->failure = *o->failure;
     c->failure.command.process = 0; /* Nobody saw what it waited for. */
     c->exit_status = o->status;
@@ -489,7 +489,7 @@ void fingerprint_of_output(const struct fingerprint_output *o, struct verdict_fi
     free(c);
 }
 
-void fingerprint_stall_by(struct conclusion *c, const struct conclusion_run *run, const struct stall *s, rule_fn rule)
+void fingerprint_stall_by(struct conclusion *c, const struct run *run, const struct stall *s, rule_fn rule)
 {
     struct parts p = {0};
     const struct progress_cluster *cluster = &c->progress.cluster[s->period.cluster];
@@ -513,7 +513,7 @@ static bool all_processes_wait(struct store *s)
     return !strcmp(end, simulate_end_names[SIMULATE_WAITS]);
 }
 
-void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_stall(struct conclusion *c, const struct run *run)
 {
     char phrase[PHRASE_MAX];
     fingerprint_alias_stall(c, run);
@@ -530,13 +530,13 @@ void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run)
     fingerprint_make(all_processes_wait(run->store) ? ALL_WAIT_ID : phrase, "WORLD", &c->verdict.fingerprint);
 }
 
-void fingerprint_violation(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_violation(struct conclusion *c, const struct run *run)
 {
     fingerprint_alias_violation(c, run);
     fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
 }
 
-void fingerprint_crash(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_crash(struct conclusion *c, const struct run *run)
 {
     name_failure(name_crash, c, run, NULL);
 }
@@ -563,7 +563,7 @@ static void crash_text_name(const struct parts *p, const char *where, const char
     free(text);
 }
 
-static void crash_rename(struct conclusion *c, const struct conclusion_run *run, struct crash_place place,
+static void crash_rename(struct conclusion *c, const struct run *run, struct crash_place place,
                          const char *words)
 {
     struct parts parts = {0};
@@ -583,7 +583,7 @@ static void crash_rename(struct conclusion *c, const struct conclusion_run *run,
 }
 
 /* A script's failure counts too, because the script may have expected the crash. */
-void fingerprint_crash_site(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_crash_site(struct conclusion *c, const struct run *run)
 {
     const struct crash_site *site = &c->crash_site;
     const bool is_own = c->item && c->item->process == site->process;
@@ -601,7 +601,7 @@ void fingerprint_crash_site(struct conclusion *c, const struct conclusion_run *r
 }
 
 /* The usual name has no numbers, and only the first word of a function. In C++, that word is the result's type. */
-void fingerprint_libc_assertion(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_libc_assertion(struct conclusion *c, const struct run *run)
 {
     const struct failure_item *item = c->item;
     if (!item || !item->line || !text_starts(item->message, "Assertion `"))
@@ -614,13 +614,13 @@ void fingerprint_libc_assertion(struct conclusion *c, const struct conclusion_ru
     free(function);
 }
 
-void fingerprint_check(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_check(struct conclusion *c, const struct run *run)
 {
     fingerprint_check_by(c, run, cause_rule);
     fingerprint_alias_check(c, run);
 }
 
-void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name)
+void fingerprint_conclude(struct conclusion *c, const struct run *run, fingerprint_namer *name)
 {
     name(c, run);
     fingerprint_alias_fewer_checks(c, run, name);

@@ -7,22 +7,22 @@
 #define FINGERPRINT_ALGORITHM 4 /* raised when the same bug would get another value */
 
 /* Fills in c->verdict.fingerprint for one kind of failure. */
-typedef void fingerprint_namer(struct conclusion *c, const struct conclusion_run *run);
-void fingerprint_violation(struct conclusion *c, const struct conclusion_run *run); /* or a broken rule */
-void fingerprint_crash(struct conclusion *c, const struct conclusion_run *run);
-void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run);
-void fingerprint_check(struct conclusion *c, const struct conclusion_run *run);
+typedef void fingerprint_namer(struct conclusion *c, const struct run *run);
+void fingerprint_violation(struct conclusion *c, const struct run *run); /* or a broken rule */
+void fingerprint_crash(struct conclusion *c, const struct run *run);
+void fingerprint_stall(struct conclusion *c, const struct run *run);
+void fingerprint_check(struct conclusion *c, const struct run *run);
 /* Renames a crash or a failed check after c->crash_site. */
-void fingerprint_crash_site(struct conclusion *c, const struct conclusion_run *run);
+void fingerprint_crash_site(struct conclusion *c, const struct run *run);
 /* Renames it after glibc's message, if the name could be that of another assertion. */
-void fingerprint_libc_assertion(struct conclusion *c, const struct conclusion_run *run);
+void fingerprint_libc_assertion(struct conclusion *c, const struct run *run);
 /* Replaces a fingerprint that different failures may share. It and its aliases become weak aliases: they still make the
  * failure known, but with a warning. */
 void fingerprint_refine(struct conclusion *c, const struct verdict_fingerprint *better);
 /* Calls `name`, and adds the aliases from releases that had fewer checks. */
-void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name);
+void fingerprint_conclude(struct conclusion *c, const struct run *run, fingerprint_namer *name);
 /* The fingerprint of another test that failed in the run: the value that it has when it fails alone. */
-void fingerprint_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
+void fingerprint_test(const struct conclusion *c, const struct run *run, const struct failure_item *item,
                       struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES],
                       char weak[FINGERPRINT_ALIASES]);
 /* A command that failed without DRD, so that only its output is known. */

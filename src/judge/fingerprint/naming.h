@@ -11,7 +11,7 @@ typedef const struct raft_break *(*rule_fn)(const struct raft_model *m, bool har
 /* A crash or a failed check that gets a name. */
 struct subject {
     const struct conclusion *c;
-    const struct conclusion_run *run;
+    const struct run *run;
     const struct failure_item *item; /* NULL: there is no message */
     const char *command;             /* if the run has no store */
     rule_fn rule;                    /* NULL: the broken rules are no part of the name */
@@ -24,8 +24,8 @@ struct subject {
 
 typedef void (*name_fn)(const struct subject *n, struct verdict_fingerprint *out);
 
-void fingerprint_check_by(struct conclusion *c, const struct conclusion_run *run, rule_fn rule);
-void fingerprint_stall_by(struct conclusion *c, const struct conclusion_run *run, const struct stall *s, rule_fn rule);
+void fingerprint_check_by(struct conclusion *c, const struct run *run, rule_fn rule);
+void fingerprint_stall_by(struct conclusion *c, const struct run *run, const struct stall *s, rule_fn rule);
 bool fingerprint_is_stayed_leader(const struct raft_break *b);
 
 #endif

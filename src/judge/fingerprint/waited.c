@@ -24,7 +24,7 @@ static bool was_running(const struct store_process *p)
 }
 
 /* The program that `parent` ran in the end, and had not seen to end; NULL: none. Nodes run all the time. */
-static const struct store_process *find_child(const struct conclusion_run *run, const struct store_process *parent)
+static const struct store_process *find_child(const struct run *run, const struct store_process *parent)
 {
     const struct store_process *last = NULL;
     for (size_t i = 0; i < run->processes; i++) {
@@ -36,7 +36,7 @@ static const struct store_process *find_child(const struct conclusion_run *run, 
 }
 
 /* What a script runs again and again until something comes true: "sleep". */
-static const struct store_process *find_loop(const struct conclusion_run *run, const struct store_process *parent)
+static const struct store_process *find_loop(const struct run *run, const struct store_process *parent)
 {
     const struct store_process *last = NULL;
     unsigned same = 0;
@@ -90,7 +90,7 @@ static int last_call(struct store *s, const struct store_process *p)
     return last;
 }
 
-void waited_for(const struct conclusion_run *run, uint32_t command, char *out, size_t size)
+void waited_for(const struct run *run, uint32_t command, char *out, size_t size)
 {
     char program[48] = "";
     const struct store_process *p = store_process_find(run->process, run->processes, command);

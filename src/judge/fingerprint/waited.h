@@ -5,10 +5,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct conclusion_run;
+struct run;
 
 /* Of process `command`: "tail" that it ran, "connect" that it had called last, or both; "" where neither would be the
  * same in the next run. */
-void waited_for(const struct conclusion_run *run, uint32_t command, char *out, size_t size);
+void waited_for(const struct run *run, uint32_t command, char *out, size_t size);
 
 #endif

@@ -31,7 +31,7 @@
 
 struct search {
     struct conclusion *c;
-    const struct conclusion_run *run;
+    const struct run *run;
     struct hangs *all;
     const struct failure_item *item;
     const struct failure_leak *leak;  /* The failure is this report of leaked goroutines; or NULL. */
@@ -109,7 +109,7 @@ static bool was_alive(const struct search *s, size_t index)
 /* Maven and Gradle run the tests in another JVM, and only wait for it. */
 static bool has_forked_jvm(const struct search *s, size_t index)
 {
-    const struct conclusion_run *run = s->run;
+    const struct run *run = s->run;
     const struct store_process *p = &run->process[index];
     for (size_t i = index + 1; java_is_program(p->exe) && i < run->processes; i++) {
         const struct store_process *q = &run->process[i];
@@ -165,7 +165,7 @@ static bool stop_choose(const struct search *s, const struct store_process *p, b
 /* A stored result that was cut short is replaced, if a replay gets at least as far. */
 static bool waits_complete(struct search *s, struct hang *h, bool is_reporter, struct drd_error *e)
 {
-    const struct conclusion_run *run = s->run;
+    const struct run *run = s->run;
     struct waits fresh;
     if (!stop_choose(s, h->process, is_reporter, &fresh))
         return true;
@@ -195,7 +195,7 @@ static bool waits_complete(struct search *s, struct hang *h, bool is_reporter, s
 
 static bool hang_add(struct search *s, const struct store_process *p, bool may_replay, struct drd_error *e)
 {
-    const struct conclusion_run *run = s->run;
+    const struct run *run = s->run;
     bool is_reporter = s->item && s->item->process == p->number;
     struct hang *h = &s->all->item[s->all->count];
     *h = (struct hang){.process = p};
@@ -223,11 +223,19 @@ static bool hang_add(struct search *s, const struct store_process *p, bool may_r
         return true;
 
     h->is_awaited = is_awaited(s, p, is_reporter);
-    h->is_stuck = p == s->stuck;
     bool is_final = (is_reporter && s->is_asleep) || (h->waits.is_all_blocked && s->has_hung && h->is_awaited);
     deadlock_find(&h->deadlock, &h->waits, h->waits.time, is_final);
     s->all->count++;
     return true;
+}
+
+static bool is_listed(const struct hangs *all, const struct store_process *p)
+{
+    for (const struct hang *h = all->item; h < all->item + all->count; h++) {
+        if (h->process == p)
+            return true;
+    }
+    return false;
 }
 
 /* The process that reported the failure comes first, then the nodes, then the others. */
@@ -244,7 +252,7 @@ static bool hangs_collect(struct search *s, struct drd_error *e)
                 continue;
             const bool is_wanted =
                 (is_reporter && s->wants_reporter) || (s->wants_nodes && !store_process_is_helper(p));
-            if (!looks_at_all && !is_wanted)
+            if ((!looks_at_all && !is_wanted) || is_listed(s->all, p))
                 continue;
             const bool died_before_hang =
                 s->has_hung && p == s->c->crashed && !store_process_is_helper(p) && !s->is_asleep;
@@ -366,15 +374,14 @@ static bool is_more_telling(const struct deadlock *a, const struct deadlock *b)
     return a->since_time < b->since_time;
 }
 
-static void fingerprint_replace(struct conclusion *c, const struct conclusion_run *run,
-                                const struct verdict_fingerprint *name)
+static void fingerprint_replace(struct conclusion *c, const struct run *run, const struct verdict_fingerprint *name)
 {
     fingerprint_alias_add(c, &c->verdict.fingerprint);
     c->verdict.fingerprint = *name;
     fingerprint_restore(c, run->store);
 }
 
-static void deadlock_fingerprint(struct conclusion *c, const struct conclusion_run *run, const struct deadlock *d)
+static void deadlock_fingerprint(struct conclusion *c, const struct run *run, const struct deadlock *d)
 {
     struct verdict_fingerprint former;
     deadlock_name(d, PARAMETERS_KEPT, &former);
@@ -460,6 +467,8 @@ static bool inside_deadlock_counts(const struct deadlock *d)
 
 static void forsaken_find(struct hangs *all)
 {
+    all->blocked = NULL;
+    all->forsaken = NULL;
     for (const struct hang *h = all->item; h < all->item + all->count && !all->deadlock; h++) {
         for (const struct waiter *w = h->waits.waiter; w < h->waits.waiter + h->waits.waiters; w++) {
             if (waiter_is_forsaken(w, h->waits.time) && (!all->forsaken || w->since_time < all->forsaken->since_time)) {
@@ -470,69 +479,147 @@ static void forsaken_find(struct hangs *all)
     }
 }
 
-bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
+/* No test has a name for it. */
+static bool is_leak(const struct search *s)
 {
-    struct search s = {.c = c, .run = run};
-    triggers_read(&s);
-    const bool is_leak = s.leak && s.item == &s.leak->item; /* No test has a name for it. */
-    bool is_hang = s.is_timeout || s.stall || is_leak;
-    bool is_failed_test = s.item && *s.item->test && c->kind == CONCLUSION_CHECK;
-    s.wants_reporter = is_hang || (wanted & CONCLUSION_SOURCE && is_failed_test);
-    s.wants_nodes =
-        wanted & (CONCLUSION_SOURCE | CONCLUSION_WAITS) && is_unexplained(&s) && (is_hang || !has_worked_to_end(&s));
-    const struct stall_span span = stall_span_find(&c->verdict);
-    const bool is_shown = wanted & (CONCLUSION_SOURCE | CONCLUSION_WAITS);
-    const bool may_name_failure = s.wants_reporter;
-    const bool is_cut_off = s.has_hung || s.is_asleep || (s.item && failure_is_go_timeout(s.item));
-    if (!is_hang && (wanted & CONCLUSION_SOURCE) && was_stopped(c))
-        s.has_hung = s.is_timeout = s.wants_reporter = true;
-    const bool has_other_cause = span.stall && !stall_may_be_deadlock(span.stall);
-    s.shows_stall = is_shown && span.kind >= SPAN_STILL && !has_other_cause;
-    s.wants_reporter |= s.shows_stall || (wanted & CONCLUSION_SOURCE && has_run_long(&s));
-    s.wants_nodes |= s.shows_stall;
-    if (c->verdict.promise) { /* It keeps its name. Only a node that stopped working can have waits that matter. */
-        const bool has_lost_value = *c->failure.workload.broken->line.data;
-        const bool is_active = c->model->nodes && !span.kind;
-        s.wants_nodes = is_shown && (s.stall || (!has_lost_value && !is_active && !has_other_cause));
-        s.wants_reporter = is_hang = false;
-    }
-    /* A violation elsewhere does not explain the hang, but it still gives the run its fingerprint. */
-    const bool is_beside_violation = c->kind == CONCLUSION_VIOLATION && c->verdict.is_violation_apart;
-    if ((c->verdict.finding && !is_beside_violation) || !(s.wants_reporter || s.wants_nodes))
-        return true;
+    return s->leak && s->item == &s->leak->item;
+}
 
-    if (is_leak && !c->crashed && !is_beside_violation)
-        c->item = s.item;
-    struct hangs *all = s.all = c->verdict.hangs = xcalloc(1, sizeof *all);
-    all->item = xcalloc(run->processes + 1, sizeof *all->item);
+static bool is_hang(const struct search *s)
+{
+    return s->is_timeout || s->stall || is_leak(s);
+}
+
+static struct hangs *hangs_create(const struct search *s, bool is_cut_off)
+{
+    struct hangs *all = xcalloc(1, sizeof *all);
+    all->item = xcalloc(s->run->processes + 1, sizeof *all->item);
     all->is_cut_off = is_cut_off;
-    all->is_stopped = is_cut_off || s.has_hung;
-    all->time = s.time = moment_of(&s);
+    all->is_stopped = is_cut_off || s->has_hung;
+    all->time = moment_of(s);
+    return all;
+}
+
+static bool has_been_cut_off(const struct search *s)
+{
+    return s->has_hung || s->is_asleep || (s->item && failure_is_go_timeout(s->item));
+}
+
+/* Inspects the processes that are wanted and not yet in the list, and looks for their deadlocks. */
+static bool hangs_add(struct search *s, struct hangs *all, struct drd_error *e)
+{
+    const struct conclusion *c = s->c;
+    const struct stall_span span = stall_span_find(&c->verdict);
+    const size_t earlier = all->count;
+    s->all = all;
+    s->time = all->time;
     all->from = span.kind ? span.from : 0;
-    const bool has_waited = s.is_timeout || c->moment.wait == MOMENT_WAIT_YES || (is_shown && was_quiet(&s));
-    all->is_stall = has_waited || span.kind >= SPAN_STILL || c->verdict.promise;
-    s.stuck = wanted & CONCLUSION_SOURCE ? stuck_process(&c->verdict) : NULL;
-    if (!hangs_collect(&s, e))
+    all->is_stall |=
+        s->is_timeout || c->moment.wait == MOMENT_WAIT_YES || span.kind >= SPAN_STILL || c->verdict.promise;
+    if (!hangs_collect(s, e))
         return false;
-    for (struct hang *h = all->item; h < all->item + all->count; h++) {
+
+    for (struct hang *h = all->item + earlier; h < all->item + all->count; h++) {
         if (c->verdict.has_inside_faults && !inside_deadlock_counts(&h->deadlock))
             h->deadlock.kind = DEADLOCK_NONE;
         if (!h->deadlock.kind)
             continue;
         deadlock_name(&h->deadlock, PARAMETERS_DROPPED, &h->deadlock.name);
-        if (!all->deadlock || is_more_telling(&h->deadlock, &all->deadlock->deadlock))
+        if (!all->names_failure && (!all->deadlock || is_more_telling(&h->deadlock, &all->deadlock->deadlock)))
             all->deadlock = h;
     }
-    all->is_incomplete &= may_name_failure; /* The waits of the other processes change no fingerprint. */
+    for (struct hang *h = all->item; h < all->item + all->count; h++)
+        h->is_stuck = h->process == s->stuck;
     forsaken_find(all);
     hangs_order(all);
+    return true;
+}
 
-    const struct hang *h = all->deadlock;
-    all->names_failure = h && is_hang && (!c->crashed || c->crashed == h->process);
+/* Whether the deadlock explains the failure. The crash of another process comes first. */
+static bool has_decisive_deadlock(const struct conclusion *c)
+{
+    const struct hang *h = c->verdict.hangs->deadlock;
+    return h && (!c->crashed || c->crashed == h->process);
+}
+
+/* A broken promise keeps its name. Only a node that stopped working can have waits that matter. */
+static bool promise_wants_nodes(const struct search *s, bool is_active, bool has_other_cause)
+{
+    const bool has_lost_value = *s->c->failure.workload.broken->line.data;
+    return s->stall || (!has_lost_value && !is_active && !has_other_cause);
+}
+
+static void wants_choose(struct search *s, enum waits_scope scope)
+{
+    const struct conclusion *c = s->c;
+    const struct stall_span span = stall_span_find(&c->verdict);
+    const bool has_other_cause = span.stall && !stall_may_be_deadlock(span.stall);
+    const bool is_failed_test = s->item && *s->item->test && c->kind == CONCLUSION_CHECK;
+    s->wants_reporter = is_hang(s);
+    if (scope >= WAITS_OF_NODES) {
+        s->shows_stall = span.kind >= SPAN_STILL && !has_other_cause;
+        s->wants_reporter |= s->shows_stall;
+        s->wants_nodes = s->shows_stall || (is_unexplained(s) && (is_hang(s) || !has_worked_to_end(s)));
+    }
+    if (scope == WAITS_OF_ALL) {
+        if (!is_hang(s) && was_stopped(c))
+            s->has_hung = s->is_timeout = true;
+        s->wants_reporter |= s->is_timeout || is_failed_test || has_run_long(s);
+        s->stuck = stuck_process(&c->verdict);
+    }
+    if (c->verdict.promise) {
+        s->wants_reporter = false;
+        s->wants_nodes =
+            scope >= WAITS_OF_NODES && promise_wants_nodes(s, c->model->nodes && !span.kind, has_other_cause);
+    }
+}
+
+bool hangs_explain(struct conclusion *c, const struct run *run, enum waits_scope scope, struct drd_error *e)
+{
+    struct verdict *v = &c->verdict;
+    /* A violation elsewhere does not explain the hang, but it still gives the run its fingerprint. */
+    const bool is_beside_violation = c->kind == CONCLUSION_VIOLATION && v->is_violation_apart;
+    if (v->finding && !is_beside_violation)
+        return true;
+
+    struct search s = {.c = c, .run = run};
+    triggers_read(&s);
+    const bool has_hung = is_hang(&s) && !v->promise;
+    const bool is_cut_off = has_been_cut_off(&s);
+    wants_choose(&s, scope);
+    if (!v->hangs && !s.wants_reporter && !s.wants_nodes)
+        return true;
+
+    struct hangs *all = v->hangs = v->hangs ?: hangs_create(&s, is_cut_off);
+    all->is_stall |= scope >= WAITS_OF_NODES && !s.is_timeout && was_quiet(&s);
+    const bool was_incomplete = all->is_incomplete;
+    if (!hangs_add(&s, all, e))
+        return false;
+    all->is_incomplete = was_incomplete; /* These waits change no fingerprint. */
+    all->names_failure |= is_beside_violation && has_hung && has_decisive_deadlock(c);
+    return true;
+}
+
+bool hangs_check(struct conclusion *c, const struct run *run, struct drd_error *e)
+{
+    if (c->verdict.finding || c->verdict.promise)
+        return true;
+    struct search s = {.c = c, .run = run, .wants_reporter = true};
+    triggers_read(&s);
+    if (!is_hang(&s))
+        return true;
+
+    if (is_leak(&s) && !c->crashed)
+        c->item = s.item;
+    struct hangs *all = c->verdict.hangs = hangs_create(&s, has_been_cut_off(&s));
+    if (!hangs_add(&s, all, e))
+        return false;
+
+    all->names_failure = has_decisive_deadlock(c);
     struct verdict_fingerprint leak;
-    if (!all->names_failure && is_leak && c->kind == CONCLUSION_CHECK && all->count && leak_name(all->item, &leak))
+    if (!all->names_failure && is_leak(&s) && c->kind == CONCLUSION_CHECK && all->count && leak_name(all->item, &leak))
         fingerprint_replace(c, run, &leak);
-    if (!all->names_failure || is_beside_violation)
+    if (!all->names_failure)
         return true;
     for (size_t i = all->count; s.stall && i-- > 0;) {
         char title[200];
@@ -543,7 +630,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
         if (c->moment.source != MOMENT_UNKNOWN) /* The deadlock names the failure, and the stall follows from it. */
             s.stall->evidence = CLAIM_SEEN;
     }
-    deadlock_fingerprint(c, run, &h->deadlock);
+    deadlock_fingerprint(c, run, &all->deadlock->deadlock);
     return true;
 }
 

@@ -12,7 +12,7 @@
 #define DEADLOCK_MEMBERS 16
 
 struct conclusion;
-struct conclusion_run;
+struct run;
 
 enum deadlock_kind {
     DEADLOCK_NONE,
@@ -84,10 +84,17 @@ struct hangs {
     size_t stalleds;
 };
 
-/* Sets c->verdict.hangs if the run hung, after conclusion_judge. It replays processes unless the run has the results.
- * A deadlock changes the kind and the fingerprint. With CONCLUSION_SOURCE or CONCLUSION_WAITS in `wanted`, it also
- * looks at failures that are no timeouts, for display only. False if it was interrupted. */
-bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e);
+enum waits_scope : uint8_t {
+    WAITS_OF_HANG,  /* of a run that hung, even beside a violation in another test */
+    WAITS_OF_NODES, /* and those of the nodes, after a stall or a failure without a cause */
+    WAITS_OF_ALL,   /* and those of any failed test */
+};
+
+/* Sets c->verdict.hangs if the run hung, after conclusion_judge. A deadlock changes the kind and the fingerprint.
+ * Both functions replay processes unless the run has the results. False: that was interrupted. */
+bool hangs_check(struct conclusion *c, const struct run *run, struct drd_error *e);
+/* Adds the waits of further processes, which name no failure. */
+bool hangs_explain(struct conclusion *c, const struct run *run, enum waits_scope scope, struct drd_error *e);
 /* Whether the error message reports a wait that ran out. */
 bool hangs_are_suspected(const struct conclusion *c);
 /* The goroutine that runs the test, or else the first thread of the process that the command waited for. May be NULL.

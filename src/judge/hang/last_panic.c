@@ -6,7 +6,7 @@
 #include "store/redact.h"
 #include "trace/numbers.h"
 
-struct panics panics_of(const struct conclusion_run *run, uint32_t process, bool may_replay)
+struct panics panics_of(const struct run *run, uint32_t process, bool may_replay)
 {
     return panics_read(run->store, run->process, run->processes, process,
                        may_replay && store_has(run->store, STORE_STREAMS));
@@ -47,7 +47,7 @@ static bool is_wait(const struct trace_event *event)
     return (event->call == SYS_epoll_wait || event->call == SYS_epoll_pwait) && event->argument[3] != 0;
 }
 
-bool panics_last_wait(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
+bool panics_last_wait(const struct conclusion *c, const struct run *run, const struct failure_item *item,
                       uint64_t *event, uint64_t *time)
 {
     const struct failure_panic *last = panics_last(&c->failure, item);

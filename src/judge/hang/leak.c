@@ -14,7 +14,7 @@ static bool is_reason(const struct failure_item *item)
     return *item->test || item->kind == FAILURE_PANIC || item->kind == FAILURE_SANITIZER;
 }
 
-bool leak_ends_program(const struct conclusion *c, const struct conclusion_run *run, const struct failure_leak *leak)
+bool leak_ends_program(const struct conclusion *c, const struct run *run, const struct failure_leak *leak)
 {
     const struct failure *f = &c->failure;
     const struct store_process *p = store_process_find(run->process, run->processes, leak->item.process);
@@ -29,7 +29,7 @@ bool leak_ends_program(const struct conclusion *c, const struct conclusion_run *
 }
 
 /* A runner repeats the reports of the programs that it starts. Those programs come later in the list. */
-const struct failure_leak *leak_find(const struct conclusion *c, const struct conclusion_run *run)
+const struct failure_leak *leak_find(const struct conclusion *c, const struct run *run)
 {
     const struct failure *f = &c->failure;
     const struct failure_item *first = f->items ? &f->item[0] : NULL;

@@ -157,8 +157,10 @@ static void first_keep(struct hang_waiter *first, const struct hang *h, const st
 
 void hangs_order(struct hangs *all)
 {
+    all->stalleds = 0;
     stalled_waits_find(all);
     for (struct hang *h = all->item; h < all->item + all->count; h++) {
+        h->leaked.count = h->waiting.count = 0;
         h->is_repeat = is_repeat(all, h);
         deadlock_event_set(h);
         leaked_list(h);

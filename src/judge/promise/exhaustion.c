@@ -22,7 +22,12 @@ static void item_put(struct failure *f, const struct exhaustion *x)
     text_copy(x->headline, f->item[0].message, sizeof f->item[0].message);
 }
 
-struct exhaustion *exhaustion_read(struct conclusion *c, const struct conclusion_run *run)
+bool exhaustion_is_noted(struct store *s)
+{
+    return store_fact(s, SIMULATE_MEMORY_FACT, NULL, 0);
+}
+
+struct exhaustion *exhaustion_read(struct conclusion *c, const struct run *run)
 {
     char text[96];
     char *rest = text;

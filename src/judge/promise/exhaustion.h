@@ -12,8 +12,9 @@ struct exhaustion {
     char headline[300];
 };
 
+bool exhaustion_is_noted(struct store *s);
 /* NULL if the limit was not reached. Otherwise it becomes the only item of c->failure. The caller frees the result. */
-struct exhaustion *exhaustion_read(struct conclusion *c, const struct conclusion_run *run);
+struct exhaustion *exhaustion_read(struct conclusion *c, const struct run *run);
 
 void exhaustion_title(const struct exhaustion *x, char *out, size_t size); /* the same in all runs of a fingerprint */
 void exhaustion_fingerprint(const struct exhaustion *x, struct verdict_fingerprint *out);

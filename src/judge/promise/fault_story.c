@@ -13,7 +13,7 @@
 #define SAME_MOMENT (20 * MILLISECOND) /* Two clocks give a fault times that are this close. */
 #define COMPLAINT_WITHIN (10 * SECOND) /* of the damage: the node restarts, and reads its files */
 
-void fault_story_init(struct fault_story *s, struct conclusion *c, const struct conclusion_run *run)
+void fault_story_init(struct fault_story *s, struct conclusion *c, const struct run *run)
 {
     *s = (struct fault_story){run, conclusion_incidents(c, run),
                               .begin = store_processes_begin(run->process, run->processes)};

@@ -6,10 +6,10 @@
 #include "store/disk_effects.h"
 
 struct conclusion;
-struct conclusion_run;
+struct run;
 
 struct fault_story {
-    const struct conclusion_run *run;
+    const struct run *run;
     const struct incidents *incidents;
     struct disk_effects effects;
     uint64_t begin; /* ns: the start of the run */
@@ -20,7 +20,7 @@ struct fault_sentence {
     char event[96]; /* of the node's complaint; "" if there is none */
 };
 
-void fault_story_init(struct fault_story *s, struct conclusion *c, const struct conclusion_run *run);
+void fault_story_init(struct fault_story *s, struct conclusion *c, const struct run *run);
 void fault_story_fini(struct fault_story *s);
 
 bool incident_is_injected(const struct incident *i); /* a fault, and no repair */

@@ -291,7 +291,7 @@ static enum lost_kind entry_judge(struct lost_entry *x, const struct verdict *v)
     return x->commit ? state_judge(x, v) : LOST_UNEXPLAINED;
 }
 
-struct lost_entry *lost_entry_read(const struct conclusion *c, const struct conclusion_run *run)
+struct lost_entry *lost_entry_read(const struct conclusion *c, const struct run *run)
 {
     struct promise *p = c->verdict.promise;
     if (!p->loss || p->loss->copies.doubt == COPIES_TOO_SHORT || !c->model->nodes ||

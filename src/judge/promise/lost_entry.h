@@ -49,12 +49,12 @@ struct lost_entry {
 };
 
 struct conclusion;
-struct conclusion_run;
+struct run;
 struct verdict;
 
 /* Reads the run twice, and sets the promise's `has_cut_entries`. NULL: no value is lost, or the entries say nothing
  * about it. */
-struct lost_entry *lost_entry_read(const struct conclusion *c, const struct conclusion_run *run);
+struct lost_entry *lost_entry_read(const struct conclusion *c, const struct run *run);
 void lost_entry_free(struct lost_entry *x); /* accepts NULL */
 
 const char *lost_entry_server(const struct raft_model *m, int node); /* the name by which files and faults know it */

@@ -15,7 +15,7 @@
 #include "verdict/conclusion.h"
 
 /* Faults are in the stream of process 0. */
-static bool power_has_failed(const struct conclusion_run *run)
+static bool power_has_failed(const struct run *run)
 {
     struct stream *st = store_process_find(run->process, run->processes, 0) ? stream_open(run->store, 0, NULL) : NULL;
     struct trace_event event;
@@ -53,7 +53,7 @@ static struct loss_origin loss_origin(const struct promise *p)
     return (struct loss_origin){"", ""};
 }
 
-struct promise *promise_read(const struct conclusion *c, const struct conclusion_run *run)
+struct promise *promise_read(const struct conclusion *c, const struct run *run)
 {
     const struct workload_event *broken = c->failure.workload.broken;
     if (!broken)
@@ -107,7 +107,7 @@ static const struct incident *fatal_error_find(const struct incidents *all, bool
     return found;
 }
 
-static void outage_rename(struct conclusion *c, const struct conclusion_run *run)
+static void outage_rename(struct conclusion *c, const struct run *run)
 {
     const struct incidents *all = conclusion_incidents(c, run);
     const struct incident *of_node = fatal_error_find(all, false);
@@ -126,7 +126,7 @@ static void outage_rename(struct conclusion *c, const struct conclusion_run *run
         fingerprint_refine(c, &named);
 }
 
-void promise_rename(struct conclusion *c, const struct conclusion_run *run)
+void promise_rename(struct conclusion *c, const struct run *run)
 {
     static const struct loss_origin origins[LOST_UNSERVED + 1] = {
         [LOST_UNAPPENDED] = {"promise; early answer", "an answer before the commit"},

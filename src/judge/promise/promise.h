@@ -47,18 +47,18 @@ struct promise {
 };
 
 /* NULL if no promise is broken. It replays nothing. */
-struct promise *promise_read(const struct conclusion *c, const struct conclusion_run *run);
+struct promise *promise_read(const struct conclusion *c, const struct run *run);
 void promise_free(struct promise *p); /* accepts NULL */
 
 void promise_fingerprint(const struct promise *p, struct verdict_fingerprint *out);
 /* A service has few promises and many ways to break them, so its cause names its failure. Needs the entry. */
-void promise_rename(struct conclusion *c, const struct conclusion_run *run);
+void promise_rename(struct conclusion *c, const struct run *run);
 /* The same words for all runs with that fingerprint. */
 void promise_title(const struct promise *p, char *out, size_t size);
 /* What the files show of the cause; may be "". */
 void promise_cause(const struct promise *p, char *out, size_t size);
 
 /* promise_evidence.c: fills in the leads of c->verdict.promise, if there is one. The verdict must have its account. */
-void promise_explain(struct conclusion *c, const struct conclusion_run *run);
+void promise_explain(struct conclusion *c, const struct run *run);
 
 #endif

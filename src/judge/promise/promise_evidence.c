@@ -28,7 +28,7 @@
 struct promise_inquiry {
     struct promise *promise;
     struct conclusion *conclusion;
-    const struct conclusion_run *run;
+    const struct run *run;
     struct fault_story story;
     const char *node; /* that broke the promise; NULL: unknown */
 };
@@ -396,7 +396,7 @@ static void stop_choose(const struct promise_inquiry *q)
     }
 }
 
-void promise_explain(struct conclusion *c, const struct conclusion_run *run)
+void promise_explain(struct conclusion *c, const struct run *run)
 {
     struct promise *p = c->verdict.promise;
     if (!p)

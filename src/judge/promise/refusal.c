@@ -18,7 +18,7 @@ bool refusals_have(const struct refusals *all, const char *node)
     return false;
 }
 
-static bool has_refused(const struct conclusion *c, const struct conclusion_run *run, size_t which)
+static bool has_refused(const struct conclusion *c, const struct run *run, size_t which)
 {
     const struct failure_endings *n = &c->failure.endings;
     const int status = n->status[which];
@@ -42,7 +42,7 @@ static bool follows_from(const struct stall *s, const struct refusals *all)
     return false;
 }
 
-void refusals_conclude(struct conclusion *c, const struct conclusion_run *run)
+void refusals_conclude(struct conclusion *c, const struct run *run)
 {
     struct refusals found = {0};
     for (size_t i = 0; i < run->processes && found.count < REFUSALS_MOST; i++) {

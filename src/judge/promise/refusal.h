@@ -7,7 +7,7 @@
 #define REFUSALS_MOST 8
 
 struct conclusion;
-struct conclusion_run;
+struct run;
 
 struct refusals {
     const struct store_process *process[REFUSALS_MOST]; /* the first of each node */
@@ -15,7 +15,7 @@ struct refusals {
 };
 
 /* Sets c->verdict.refusals. A stall that follows from a refusal is then no hang. */
-void refusals_conclude(struct conclusion *c, const struct conclusion_run *run);
+void refusals_conclude(struct conclusion *c, const struct run *run);
 bool refusals_have(const struct refusals *all, const char *node); /* accepts NULL for both */
 
 #endif

@@ -20,7 +20,7 @@
 struct request_search {
     struct promise_requests *out;
     const struct promise *promise;
-    const struct conclusion_run *run;
+    const struct run *run;
     uint64_t reported; /* ns */
     char key[PROMISE_KEY];
     bool is_replaced;          /* A later request had the key and a similar value. */
@@ -238,7 +238,7 @@ static void bytes_search(struct request_search *s)
     r->read.op = r->read.served.node ? &r->history.item[1] : NULL;
 }
 
-struct promise_requests *promise_requests_find(const struct promise *p, const struct conclusion_run *run)
+struct promise_requests *promise_requests_find(const struct promise *p, const struct run *run)
 {
     if (!*p->line->data && !*p->key)
         return NULL;

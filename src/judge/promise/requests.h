@@ -7,7 +7,7 @@
 #include "promise/served.h"
 
 struct promise;
-struct conclusion_run;
+struct run;
 
 struct promise_request {
     const struct operation *op; /* NULL: DRD did not find it */
@@ -21,7 +21,7 @@ struct promise_requests {
 
 /* Takes them from the history of DRD's own client. Without one, it finds them by the value and the key of the promise's
  * line. NULL: it found no write. */
-struct promise_requests *promise_requests_find(const struct promise *p, const struct conclusion_run *run);
+struct promise_requests *promise_requests_find(const struct promise *p, const struct run *run);
 void promise_requests_free(struct promise_requests *r); /* accepts NULL */
 
 uint64_t promise_request_end(const struct promise_request *r); /* ns: when its node answered; 0: unknown */

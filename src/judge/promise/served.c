@@ -14,7 +14,7 @@
 #define HTTP2_LAST_CONTROL 8
 
 struct served_reader {
-    const struct conclusion_run *run;
+    const struct run *run;
     served_observer see;
     void *context;
     struct exchanges exchanges;
@@ -58,7 +58,7 @@ static void exchange_see(void *context, const struct exchange *x)
         r->see(r->context, &(struct served){server->node, *x});
 }
 
-void served_read(const struct conclusion_run *run, uint64_t until, served_observer see, void *context)
+void served_read(const struct run *run, uint64_t until, served_observer see, void *context)
 {
     struct served_reader r = {run, see, .context = context};
     struct exchange_listener listener = {exchange_see, .context = &r};

@@ -6,7 +6,7 @@
 
 #define SERVED_WORDS 56
 
-struct conclusion_run;
+struct run;
 
 /* All zeros is no request. */
 struct served {
@@ -16,7 +16,7 @@ struct served {
 
 /* Reports those up to the time `until`, in no order. Each lasts for the call. */
 typedef void (*served_observer)(void *context, const struct served *x);
-void served_read(const struct conclusion_run *run, uint64_t until, served_observer see, void *context);
+void served_read(const struct run *run, uint64_t until, served_observer see, void *context);
 
 void served_keep(struct served *kept, const struct served *x); /* replaces `kept` with a copy */
 void served_fini(struct served *kept);

@@ -15,7 +15,7 @@
 
 /* The first node that ended by itself, and stayed down. Some servers exit with 0 after they have
  * refused a flag. */
-static const struct incident *node_end_find(const struct conclusion *c, const struct conclusion_run *run,
+static const struct incident *node_end_find(const struct conclusion *c, const struct run *run,
                                             const struct incidents *all)
 {
     for (const struct incident *i = NULL; (i = incidents_next(all, i, INCIDENT_END, NULL));) {
@@ -34,7 +34,7 @@ static const struct incident *node_end_find(const struct conclusion *c, const st
 }
 
 /* Returns "" if no node has ended. The caller frees the text. */
-static char *node_end_words(struct conclusion *c, const struct conclusion_run *run)
+static char *node_end_words(struct conclusion *c, const struct run *run)
 {
     const struct incidents *all = conclusion_incidents(c, run);
     const struct incident *end = node_end_find(c, run, all);
@@ -57,7 +57,7 @@ static char *node_end_words(struct conclusion *c, const struct conclusion_run *r
     return xasprintf("%s %s%s%s; ", end->process->node, how, *line ? ": " : "", line);
 }
 
-void unchecked_conclude(struct conclusion *c, const struct conclusion_run *run)
+void unchecked_conclude(struct conclusion *c, const struct run *run)
 {
     struct verdict *v = &c->verdict;
     const struct workload_log *log = &c->failure.workload;

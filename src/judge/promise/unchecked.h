@@ -3,9 +3,9 @@
 #define DRD_PROMISE_UNCHECKED_H
 
 struct conclusion;
-struct conclusion_run;
+struct run;
 
 /* For such a run, adds GAP_WORKLOAD, which makes the verdict unknown unless Raft was violated. */
-void unchecked_conclude(struct conclusion *c, const struct conclusion_run *run);
+void unchecked_conclude(struct conclusion *c, const struct run *run);
 
 #endif

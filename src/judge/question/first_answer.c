@@ -97,7 +97,7 @@ static bool can_follow_failure(const struct conclusion *c, struct why *w)
     return process && store_has(w->store, STORE_STREAMS) && why_code(w, process, &ignored);
 }
 
-void first_answer_conclude(struct conclusion *c, const struct conclusion_run *run, struct why *w)
+void first_answer_conclude(struct conclusion *c, const struct run *run, struct why *w)
 {
     struct verdict *v = &c->verdict;
     struct first_answer *a = xcalloc(1, sizeof *a);
@@ -149,7 +149,7 @@ static bool check_tests_decision(struct why *w, const struct conclusion *c)
     return false;
 }
 
-void first_answer_link_rule(struct conclusion *c, const struct conclusion_run *run, struct why *w)
+void first_answer_link_rule(struct conclusion *c, const struct run *run, struct why *w)
 {
     struct verdict *v = &c->verdict;
     const struct raft_break *b = v->cause.rule_break;

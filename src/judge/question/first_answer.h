@@ -11,9 +11,9 @@ struct first_answer {
 
 /* Makes a broken rule the seen cause of a failed check, if the check tested the value that the rule's decision wrote.
  * With a NULL `w`, only a stored result counts. */
-void first_answer_link_rule(struct conclusion *c, const struct conclusion_run *run, struct why *w);
+void first_answer_link_rule(struct conclusion *c, const struct run *run, struct why *w);
 /* Asks about a broken rule, a node's crash or a stall, if that is the subject. */
-void first_answer_conclude(struct conclusion *c, const struct conclusion_run *run, struct why *w);
+void first_answer_conclude(struct conclusion *c, const struct run *run, struct why *w);
 void first_answer_free(struct first_answer *a); /* accepts NULL */
 
 #endif

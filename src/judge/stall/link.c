@@ -138,8 +138,7 @@ static bool is_awaited(const struct observed *o, const struct observed_exchange 
 }
 
 /* `node` NULL: any node. */
-static enum link_kind link_of_requests(struct conclusion *c, const struct conclusion_run *run, const char *node,
-                                       uint64_t from)
+static enum link_kind link_of_requests(struct conclusion *c, const struct run *run, const char *node, uint64_t from)
 {
     const struct observed *o = holds_nodes(c) ? NULL : conclusion_requests(c, run, &c->moment.at);
     const struct observed_exchange *last = o ? &o->exchange[0] : NULL;
@@ -216,7 +215,7 @@ static bool is_last_loss(const struct conclusion *c, const struct stall_period *
 }
 
 /* The cluster works as a whole, so only trouble with this member counts. */
-static enum link_kind link_of_member(struct conclusion *c, const struct conclusion_run *run, const struct stall *s)
+static enum link_kind link_of_member(struct conclusion *c, const struct run *run, const struct stall *s)
 {
     const char *node = s->period.member >= 0 ? raft_node_process_name(c->model, s->period.member, s->period.to) : NULL;
     return link_of_requests(c, run, node, s->period.from);
@@ -232,7 +231,7 @@ static bool is_driven_in_vain(const struct conclusion *c, const struct stall_per
     return repeats && !may_have_leader && item && is_check(item) && p->loop.at.process == c->moment.at.process;
 }
 
-enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s)
+enum link_kind link_of_stall(struct conclusion *c, const struct run *run, const struct stall *s)
 {
     const struct stall_period *p = &s->period;
     const char *message = message_of(c);
@@ -266,7 +265,7 @@ enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *
     return has_no_report && s->is_failure && !s->is_injected ? LINK_EXIT : LINK_NONE;
 }
 
-enum link_kind link_of_node(struct conclusion *c, const struct conclusion_run *run, const char *node, uint64_t from)
+enum link_kind link_of_node(struct conclusion *c, const struct run *run, const char *node, uint64_t from)
 {
     if (!conclusion_is_red(c))
         return LINK_ITSELF;

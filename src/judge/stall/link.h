@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 struct conclusion;
-struct conclusion_run;
+struct run;
 struct stall;
 struct store;
 
@@ -24,9 +24,9 @@ enum link_kind {
     LINK_EXIT,    /* The command gave no message, and exited in a long stall that it had not injected. */
 };
 
-enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s);
+enum link_kind link_of_stall(struct conclusion *c, const struct run *run, const struct stall *s);
 /* The same for a node that was held up from this time until the failure. */
-enum link_kind link_of_node(struct conclusion *c, const struct conclusion_run *run, const char *node, uint64_t from);
+enum link_kind link_of_node(struct conclusion *c, const struct run *run, const char *node, uint64_t from);
 
 /* Finds the broken rule whose effect a node was handling when it crashed. */
 void link_crash(struct conclusion *c);

@@ -29,7 +29,7 @@ struct suspect {
 
 struct search {
     struct conclusion *conclusion;
-    const struct conclusion_run *run;
+    const struct run *run;
     struct stalls *out;
     struct stall_periods periods;
     struct suspect *suspect;
@@ -219,7 +219,7 @@ static struct stall_inquiry inquiry_of(const struct search *s, struct stall *sta
                                   s->conclusion->incidents,
                                   evidence,
                                   stall,
-                                  s->conclusion->is_of_old_release};
+                                  s->conclusion->former.has_late_moment};
 }
 
 static bool is_outage(const struct stall_period *p)
@@ -412,7 +412,7 @@ static bool is_unforced(const struct stall *stall)
 static void stall_link(struct search *s, struct stall *stall)
 {
     struct conclusion *c = s->conclusion;
-    if (c->is_of_old_release)
+    if (c->former.has_late_moment)
         return;
     stall->link = link_of_stall(c, s->run, stall);
     if (stall->link && !is_unforced(stall) && !is_long_ago(s, &stall->period))
@@ -646,7 +646,7 @@ static struct stalls *search_end(struct search *s)
     return NULL;
 }
 
-struct stalls *stalls_find(struct conclusion *c, const struct conclusion_run *run, bool wants_past)
+struct stalls *stalls_find(struct conclusion *c, const struct run *run, bool wants_past)
 {
     /* The part of the run that is missing may be the progress. */
     if (!conclusion_is_complete(c) && !conclusion_is_live(c) && !*c->world_end)
@@ -764,7 +764,7 @@ static void report_past(struct search *s)
 
 /* Servers in production do not fail: somebody stops them. A test that passed has intended the faults that it injected.
  */
-void stalls_explain_end(struct conclusion *c, const struct conclusion_run *run)
+void stalls_explain_end(struct conclusion *c, const struct run *run)
 {
     struct stalls *brief = c->verdict.stalls;
     const bool is_merged = run->processes && run->process[run->processes - 1].host;

@@ -15,7 +15,7 @@
 #define STALLS_TOLD 3
 
 struct conclusion;
-struct conclusion_run;
+struct run;
 
 struct stall {
     struct stall_period period;
@@ -42,10 +42,10 @@ struct stalls {
 
 /* NULL if there is no stall to report. With `wants_past`, a leader that was lost long before the failure is a possible
  * cause too. That changes no classification, so only a reader needs it. */
-struct stalls *stalls_find(struct conclusion *c, const struct conclusion_run *run, bool wants_past);
+struct stalls *stalls_find(struct conclusion *c, const struct run *run, bool wants_past);
 /* Finds the cause of a stall that lasted to the end of a run that passed, or that has a violation. Such a stall is
  * never the failure. That reads the run twice more. */
-void stalls_explain_end(struct conclusion *c, const struct conclusion_run *run);
+void stalls_explain_end(struct conclusion *c, const struct run *run);
 void stalls_free(struct stalls *all); /* accepts NULL */
 void stall_fini(struct stall *s);
 /* The stall that makes the run a hang. NULL if there is none; accepts NULL. */

@@ -528,7 +528,7 @@ const struct step_at *steps_around(const struct steps *s, const struct raft_obse
 
 bool steps_read(struct store *store, const struct raft_model *finished, step_fn fn, void *context, struct drd_error *e)
 {
-    struct store_process *process;
+    const struct store_process *process;
     size_t processes;
     if (!store_processes(store, &process, &processes, e))
         return false;
@@ -541,7 +541,6 @@ bool steps_read(struct store *store, const struct raft_model *finished, step_fn 
     steps_finish(s);
     steps_destroy(s);
     raft_model_destroy(m);
-    store_processes_free(process, processes);
     return is_read;
 }
 

@@ -42,7 +42,7 @@ struct claim {
 /* It holds no pointer to itself, because verdicts are copied. */
 struct claims {
     enum claim_kind failure;        /* gives the run its kind and its fingerprint; CLAIM_NONE: the run is healthy */
-    struct claim item[CLAIM_KINDS]; /* what may explain the run, the best first; none without CONCLUSION_ACCOUNT */
+    struct claim item[CLAIM_KINDS]; /* what may explain the run, the best first; none without an account */
     size_t count;
 };
 

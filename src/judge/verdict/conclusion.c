@@ -3,16 +3,34 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "steps/step_index.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/observed.h"
+#include "verdict/test_checks.h"
+
+const struct test_checks *conclusion_tests(struct conclusion *c, const struct run *run)
+{
+    struct verdict *v = &c->verdict;
+    if (!v->tests && !v->autopsy)
+        v->tests = test_checks_read(v, run->store);
+    return v->tests;
+}
+
+const struct step_index *conclusion_steps(struct conclusion *c, const struct run *run)
+{
+    struct verdict *v = &c->verdict;
+    if (!v->steps)
+        v->steps = step_index_read(run->store, &(struct step_names){c->model, run->process, run->processes});
+    return v->steps;
+}
 
 static bool is_same_event(const struct flow_at *a, const struct flow_at *b)
 {
     return a->process == b->process && a->sequence == b->sequence;
 }
 
-static struct exchange_listener *requests_begin(struct conclusion *c, const struct conclusion_run *run,
+static struct exchange_listener *requests_begin(struct conclusion *c, const struct run *run,
                                                 const struct flow_at *until)
 {
     struct observed **o = &c->requests[!is_same_event(until, &c->moment.at)];
@@ -22,7 +40,7 @@ static struct exchange_listener *requests_begin(struct conclusion *c, const stru
 }
 
 /* The listeners for the walk that first reads the incidents, so that it collects the requests too. */
-static struct exchange_listener *conclusion_listen(struct conclusion *c, const struct conclusion_run *run)
+static struct exchange_listener *conclusion_listen(struct conclusion *c, const struct run *run)
 {
     if (c->incidents || !conclusion_is_red(c))
         return NULL;
@@ -33,7 +51,7 @@ static struct exchange_listener *conclusion_listen(struct conclusion *c, const s
     return first;
 }
 
-const struct incidents *conclusion_incidents(struct conclusion *c, const struct conclusion_run *run)
+const struct incidents *conclusion_incidents(struct conclusion *c, const struct run *run)
 {
     const struct failure_event *stopped = &c->failure.stopped;
     const struct flow_at end =
@@ -49,8 +67,7 @@ const struct incidents *conclusion_incidents(struct conclusion *c, const struct 
     return c->incidents;
 }
 
-const struct observed *conclusion_requests(struct conclusion *c, const struct conclusion_run *run,
-                                           const struct flow_at *until)
+const struct observed *conclusion_requests(struct conclusion *c, const struct run *run, const struct flow_at *until)
 {
     const struct incidents *incidents = conclusion_incidents(c, run);
     struct observed **o = &c->requests[!is_same_event(until, &c->moment.at)];
@@ -67,8 +84,7 @@ bool conclusion_is_red(const struct conclusion *c)
     return c->exit_status > 0 || c->failure.failed; /* A test may have failed, and passed on a retry. */
 }
 
-bool conclusion_is_bystander(const struct conclusion *c, const struct conclusion_run *run,
-                             const struct failure_item *item)
+bool conclusion_is_bystander(const struct conclusion *c, const struct run *run, const struct failure_item *item)
 {
     const enum failure_end end = c->failure.command.end;
     const bool has_hung = *c->world_end || end == FAILURE_END_TIMEOUT || end == FAILURE_END_SIGNAL;
@@ -111,8 +127,7 @@ bool *conclusion_members(const struct conclusion *c, const struct store_process 
     return member;
 }
 
-void conclusion_name_event(const struct conclusion_run *run, uint32_t process, uint64_t sequence, char *out,
-                           size_t size)
+void conclusion_name_event(const struct run *run, uint32_t process, uint64_t sequence, char *out, size_t size)
 {
     const struct store_process *p = store_process_find(run->process, run->processes, process);
     *out = '\0';

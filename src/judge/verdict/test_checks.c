@@ -145,8 +145,7 @@ static void gaps_assign(struct test_checks *all, const struct verdict *v, struct
 
 struct test_checks *test_checks_read(const struct verdict *v, struct store *run)
 {
-    struct suite suite;
-    suite_read(&suite, run);
+    const struct suite suite = *suite_of(run);
     if (!suite.tests)
         return NULL;
 
@@ -176,7 +175,6 @@ void test_checks_free(struct test_checks *all)
         free(all->check[i].unread);
     free(all->check);
     free(all->use);
-    suite_fini(&all->suite);
     free(all);
 }
 

@@ -26,7 +26,7 @@ struct test_check {
 };
 
 struct test_checks {
-    struct suite suite;
+    struct suite suite;       /* borrowed from the run */
     struct test_check *check; /* in the order of the suite */
     struct cluster_use {
         const struct suite_test *test; /* in which the cluster began; NULL: none */

@@ -178,7 +178,7 @@ bool checkout_write(struct store *s, const struct checkout_request *request, str
     if (!store_has(s, STORE_STREAMS))
         return error_set(e, DRD_EXIT_FATAL, "this run holds no data of files; use the original recording");
 
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     struct rebuild_moment until = {.sequence = request->sequence};
     if (!directory_check(request->directory, e) || !store_processes(s, &process, &until.processes, e))
         return false;
@@ -189,7 +189,6 @@ bool checkout_write(struct store *s, const struct checkout_request *request, str
     const bool ok = until.of ? rebuild_read(&disk, s, &until, e) && disk_write(&disk, request, until.of->node, out, e)
                              : error_set(e, DRD_EXIT_FATAL, "the run has no process %u", request->process);
     rebuild_fini(&disk);
-    store_processes_free(process, until.processes);
     return ok;
 }
 

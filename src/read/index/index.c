@@ -637,14 +637,13 @@ void index_destroy(struct index *x)
 
 static uint64_t events_total(struct store *s)
 {
-    struct store_process *p = NULL;
+    const struct store_process *p = NULL;
     size_t count = 0;
     uint64_t total = 0;
     if (!store_processes(s, &p, &count, NULL))
         return 0;
     for (size_t i = 0; i < count; i++)
         total += p[i].events;
-    store_processes_free(p, count);
     return total;
 }
 

@@ -75,7 +75,7 @@ static bool stop_read(struct recording *r, struct store *s, struct drd_error *e)
 
 static bool recording_describe(struct recording *r, struct store *s, struct drd_error *e)
 {
-    if (!kind_check(s, e) || !store_processes(s, &r->process, &r->processes, e))
+    if (!kind_check(s, e) || !store_processes_load(s, &r->process, &r->processes, e))
         return false;
     if (!r->processes || !r->process[r->processes - 1].number)
         return error_set(e, DRD_EXIT_FATAL, "cannot merge %s: it has no processes", store_path(s));

@@ -61,7 +61,7 @@ bool generic_doubts(struct store *s, unsigned *doubts)
 
 bool generic_read(struct store *s)
 {
-    struct store_process *process;
+    const struct store_process *process;
     size_t processes;
     const struct reading before = reading_load(s);
     /* The user may have added the missing .proto file. */
@@ -76,7 +76,6 @@ bool generic_read(struct store *s)
         is_collected && !(before.doubts & g.doubts & DOUBT_SCHEMA) && facts_store(&g, s) && g.doubts != DOUBT_EMPTY;
     generic_fini(&g);
     free(schema);
-    store_processes_free(process, processes);
     return is_new;
 }
 

@@ -52,7 +52,7 @@ static void row_add(struct blend *b, const struct derived_record *r)
 
 struct blend *blend_open(struct store *s, struct join_result join, struct fact_sink to)
 {
-    struct store_process *process;
+    const struct store_process *process;
     size_t processes;
     struct derived_record r;
     if (!store_processes(s, &process, &processes, NULL))
@@ -66,7 +66,6 @@ struct blend *blend_open(struct store *s, struct join_result join, struct fact_s
             row_add(b, &r);
     }
     derived_close(rows);
-    store_processes_free(process, processes);
     return b;
 }
 

@@ -50,8 +50,7 @@ struct gap {
 
 struct pass {
     struct store *store;
-    struct suite suite;
-    bool has_suite; /* It has been read. */
+    const struct suite *suite; /* NULL until a process has several nodes */
     const struct store_process *process;
     size_t processes;
     struct state_tails tails;
@@ -205,11 +204,9 @@ static void line_use(struct pass *p, const struct output_line *out, const char *
 /* Only a process with several nodes can hold the clusters of several tests. */
 static void survey_see(struct pass *p, const struct flow_at *at, const struct state_line *line)
 {
-    if (!p->has_suite && map_get(&p->survey.shared, at->process)) {
-        suite_read(&p->suite, p->store);
-        p->has_suite = true;
-    }
-    const struct suite_test *test = suite_test_at(&p->suite, at->process, at->sequence);
+    if (!p->suite && map_get(&p->survey.shared, at->process))
+        p->suite = suite_of(p->store);
+    const struct suite_test *test = p->suite ? suite_test_at(p->suite, at->process, at->sequence) : NULL;
     if (test)
         generations_see_test(&p->survey.generations, at->process, test->number);
     state_survey_see(&p->survey, at->process, line);
@@ -426,7 +423,7 @@ static bool flags_load(struct store *s, unsigned long *flags)
 bool state_derive(struct store *s)
 {
     unsigned long flags;
-    struct store_process *process;
+    const struct store_process *process;
     struct pass p = {.store = s};
     assert(!derived_is_hidden(s));
     if (flags_load(s, &flags) || !store_processes(s, &process, &p.processes, NULL))
@@ -445,14 +442,12 @@ bool state_derive(struct store *s)
 
     state_nodes_fini(&p.nodes);
     state_survey_fini(&p.survey);
-    suite_fini(&p.suite);
     state_line_fini(&p.line);
     watch_fini(&p.watch);
     map_fini(&p.senders);
     map_free(&p.gaps);
     state_tails_fini(&p.tails);
     free(p.warning);
-    store_processes_free(process, p.processes);
     return is_stored;
 }
 

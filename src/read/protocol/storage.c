@@ -25,7 +25,7 @@ struct stored_file {
 
 struct storage_pass {
     struct storage_links *links;
-    struct store_process *process;
+    const struct store_process *process;
     size_t processes;
     struct map files; /* by path */
 };
@@ -266,7 +266,6 @@ bool storage_links_read(struct storage_links *links, struct store *run, struct d
     for (size_t i = 0; i < pass.files.capacity; i++)
         file_free(pass.files.slot[i].value);
     map_fini(&pass.files);
-    store_processes_free(pass.process, pass.processes);
     if (!links->is_known)
         storage_links_fini(links);
     return links->is_known;

@@ -182,7 +182,7 @@ static void files_close(struct credentials *c)
 /* With `xargs <.env`, one process opens the file and another reads it. Only parents first shows that. */
 static bool streams_read_again(struct credentials *c, struct drd_error *e)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     struct trace_event event;
     assert(!c->descriptors);
@@ -194,7 +194,6 @@ static bool streams_read_again(struct credentials *c, struct drd_error *e)
         stream_close(st);
     }
     files_close(c);
-    store_processes_free(process, count);
     return !more;
 }
 

@@ -212,7 +212,7 @@ static void put_unwritten(struct lanes *l)
 {
     struct store_process *list = NULL;
     size_t count = 0, known = 0;
-    if (!store_processes(l->store, &list, &count, NULL))
+    if (!store_processes_load(l->store, &list, &count, NULL))
         return;
     for (uint32_t i = 0; i < l->count; i++) {
         struct store_process row = l->lane[i].row;
@@ -241,7 +241,7 @@ void finish_broken(struct lanes *l, const char *why, struct run_summary *out)
     store_fact_set(s, "incomplete", "no space left", NULL);
     store_fact_set(s, "spool", "", NULL);
     put_unwritten(l);
-    store_processes(s, &list, &count, NULL);
+    store_processes_load(s, &list, &count, NULL);
     *out = (struct run_summary){.complete = true};
     for (size_t i = 0; i < count; i++) {
         if (!list[i].complete && !list[i].incomplete_reason && (list[i].incomplete_reason = strdup("no space left")))

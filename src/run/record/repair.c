@@ -68,7 +68,7 @@ static bool resume(struct lanes *l, struct drd_error *e)
 {
     struct store_process *list;
     size_t count;
-    if (!store_processes(l->store, &list, &count, e))
+    if (!store_processes_load(l->store, &list, &count, e))
         return false;
     bool ok = true;
     for (size_t i = 0; i < count; i++) {
@@ -94,7 +94,7 @@ bool repair_close(struct store *s, const char *why, struct run_summary *summary,
 {
     struct store_process *list;
     size_t count;
-    if (!store_processes(s, &list, &count, e))
+    if (!store_processes_load(s, &list, &count, e))
         return false;
     struct store_process **row = calloc(count + 1, sizeof *row);
     bool ok = row || error_set(e, DRD_EXIT_CANNOT, "out of memory");

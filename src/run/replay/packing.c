@@ -79,14 +79,13 @@ static int by_path(const void *a, const void *b)
 
 static bool want_all(struct packing *p, struct drd_error *e)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     bool ok = store_processes(p->run, &process, &count, e);
     for (size_t i = 0; i < count; i++) {
         if (ok && process[i].number && process[i].events && !recorded_by_lost_command(p->run, &process[i]))
             ok = want_process(p, process[i].number, e);
     }
-    store_processes_free(process, count);
     if (p->files)
         qsort(p->file, p->files, sizeof *p->file, by_path); /* whatever the order, the same pack */
     return ok;

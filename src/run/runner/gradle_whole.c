@@ -110,7 +110,7 @@ static void arguments_read(struct store *run, uint32_t process, struct words *ou
 
 enum gradle_tests gradle_tests_of(struct store *run)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     bool is_asked = false;
     bool has_worker = false;
@@ -123,6 +123,5 @@ enum gradle_tests gradle_tests_of(struct store *run)
         has_worker = has_worker || (command.count && strstr(command.word[command.count - 1], "Gradle Test Executor"));
         words_fini(&command);
     }
-    store_processes_free(process, count);
     return !is_asked ? GRADLE_NOT_ASKED : has_worker ? GRADLE_RAN_SOME : GRADLE_RAN_NONE;
 }

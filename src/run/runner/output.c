@@ -129,7 +129,7 @@ static bool is_copy_of_parent(const struct store_process *all, size_t count, con
 
 static struct reading run_read(struct store *run, struct reading r)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     if (!store_processes(run, &process, &count, NULL))
         return r;
@@ -159,7 +159,6 @@ static struct reading run_read(struct store *run, struct reading r)
     silent_runner_fini(&ignored.silent);
     silent_runner_fini(&r.silent);
     descriptors_destroy(descriptors);
-    store_processes_free(process, count);
     return r;
 }
 

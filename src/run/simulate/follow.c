@@ -259,7 +259,6 @@ void follow_close(struct follow *f)
         free(f->lane[i].inner_stamps.data);
         greetings_fini(&f->lane[i].greetings);
     }
-    store_processes_free(f->row, f->count);
     free(f->lane);
     free(f->accepted.pair);
     free(f->connected.pair);

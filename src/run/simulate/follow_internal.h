@@ -16,7 +16,7 @@
 
 /* A process of the recording: one program, or one fork. */
 struct lane {
-    struct store_process *row;
+    const struct store_process *row;
     struct stream *stream;     /* NULL: not open yet, or over */
     struct trace_event next;   /* of it */
     bool opened, has_next;
@@ -68,7 +68,7 @@ struct pairs {
 
 struct follow {
     struct store *store;
-    struct store_process *row;
+    const struct store_process *row;
     struct lane *lane;
     size_t count;
     struct lane *target;

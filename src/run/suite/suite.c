@@ -8,6 +8,7 @@
 #include "results/lines.h"
 #include "store/descriptors.h"
 #include "store/redact.h"
+#include "store/run.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/search.h"
@@ -216,13 +217,26 @@ static void processes_assign(struct suite *s, const struct store_process *stored
         tests_list(s, &s->process[i]);
 }
 
-void suite_read(struct suite *out, struct store *run)
+static void suite_clear(struct suite *s)
 {
-    struct store_process *stored;
-    size_t count;
-    *out = (struct suite){0};
-    if (!store_has(run, STORE_STREAMS) || !store_processes(run, &stored, &count, NULL))
-        return;
+    for (struct suite_process *p = s->process; p && p < s->process + s->processes; p++) {
+        for (size_t i = 0; i < RESULTS_RUNNERS; i++)
+            harness_fini(&p->harness[i]);
+        free(p->mark);
+        free(p->pytest_test);
+    }
+    free(s->process);
+    free((void *)s->test);
+    *s = (struct suite){0};
+}
+
+static void *suite_read(const struct run *run)
+{
+    const struct store_process *stored = run->process;
+    const size_t count = run->processes;
+    struct suite *out = xcalloc(1, sizeof *out);
+    if (!store_has(run->store, STORE_STREAMS))
+        return out;
 
     out->process = xcalloc(count + 1, sizeof *out->process);
     out->processes = count;
@@ -234,7 +248,7 @@ void suite_read(struct suite *out, struct store *run)
     r->descriptors = descriptors_create(NULL);
     bool is_whole = true;
     for (size_t i = 0; is_whole && i < count; i++)
-        is_whole = !stored[i].number || process_read(r, run, &stored[i]); /* Process 0 holds the faults. */
+        is_whole = !stored[i].number || process_read(r, run->store, &stored[i]); /* Process 0 holds the faults. */
     descriptors_destroy(r->descriptors);
     map_free(&r->vforks);
     free(r);
@@ -242,21 +256,22 @@ void suite_read(struct suite *out, struct store *run)
     if (is_whole)
         processes_assign(out, stored);
     if (!out->tests)
-        suite_fini(out);
-    store_processes_free(stored, count);
+        suite_clear(out);
+    return out;
 }
 
-void suite_fini(struct suite *s)
+static void suite_free(void *suite)
 {
-    for (struct suite_process *p = s->process; p && p < s->process + s->processes; p++) {
-        for (size_t i = 0; i < RESULTS_RUNNERS; i++)
-            harness_fini(&p->harness[i]);
-        free(p->mark);
-        free(p->pytest_test);
-    }
-    free(s->process);
-    free((void *)s->test);
-    *s = (struct suite){0};
+    suite_clear(suite);
+    free(suite);
+}
+
+const struct suite *suite_of(struct store *s)
+{
+    static const struct run_part tests = {suite_read, suite_free};
+    static const struct suite none;
+    const struct run *run = run_of(s, NULL);
+    return run ? run_part(run, &tests) : &none;
 }
 
 /* ---- questions ---- */

@@ -38,9 +38,8 @@ struct suite {
     size_t processes;
 };
 
-/* Takes one pass over the run. A redacted or damaged run has no tests. */
-void suite_read(struct suite *out, struct store *run);
-void suite_fini(struct suite *s);
+/* The first call takes one pass, and the run keeps the result. A redacted or damaged run has no tests. */
+const struct suite *suite_of(struct store *s);
 
 /* The innermost test in which a process was just before this event; NULL: none. */
 const struct suite_test *suite_test_at(const struct suite *s, uint32_t process, uint64_t event);

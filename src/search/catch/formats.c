@@ -18,7 +18,7 @@
 #define MARKDOWN_FAILURES 100 /* of one screen each: GitHub takes 1 MiB for a step */
 #define MARKDOWN_ROWS 500     /* of each outcome */
 
-static struct triage_run run_of(const struct catch_failure *f)
+static struct triage_run triage_run_of(const struct catch_failure *f)
 {
     struct triage_run run = {.result = f->result};
     text_copy(f->run.path, run.path, sizeof run.path);
@@ -142,7 +142,7 @@ static void json_known_lines(struct json_writer *j, const struct catch_failure *
 static void json_failure(struct json_writer *j, const struct catch *c, const struct catch_failure *f)
 {
     char reproduce[2 * PATH_MAX];
-    const struct triage_run run = run_of(f);
+    const struct triage_run run = triage_run_of(f);
     triage_reproduce(&run, reproduce, sizeof reproduce);
     jw_object(j);
     jw_put_string(j, "test", c->test[f->test].runner->name);
@@ -279,7 +279,7 @@ static bool is_junit_failure(const struct catch *c, const struct catch_failure *
 
 static void junit_worse(const struct catch *c, const struct catch_failure *f, FILE *out)
 {
-    const struct triage_run run = run_of(f);
+    const struct triage_run run = triage_run_of(f);
     char *rate = accepting_rate_text(c, f);
     char *text = xasprintf("The known failure %s has become more frequent: %s\n", f->result.fingerprint, rate);
     junit_failure(&run, text, out);
@@ -302,7 +302,7 @@ static void junit_skip(const struct catch *c, size_t test, FILE *out)
 /* A finding that does not count is only output of its test. */
 static void junit_finding(const struct catch *c, const struct catch_failure *f, FILE *out)
 {
-    const struct triage_run run = run_of(f);
+    const struct triage_run run = triage_run_of(f);
     char *text = failure_text(c, f);
     char *words = catch_finding_words(c, f);
     if (!catch_counts(c, f))
@@ -442,7 +442,7 @@ static void github_native(const struct catch *c, const struct catch_failure *f, 
 static void github_finding(const struct catch *c, const struct catch_failure *f, FILE *out)
 {
     const struct catch_test *t = &c->test[f->test];
-    struct triage_run run = run_of(f);
+    struct triage_run run = triage_run_of(f);
     struct triage_group group = {.least = &run, .runs = catch_runs(t) - t->simulated.passes - t->recorded.passes};
     if (f->is_native)
         github_native(c, f, out);

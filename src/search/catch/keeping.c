@@ -43,12 +43,12 @@ static void result_refresh(const struct catch *c, const struct catch_failure *f,
 }
 
 /* One conclusion gives the screen, the defect and the result. It also stores the stacks in the run. */
-static void conclusion_take(const struct catch *catch, const struct catch_failure *f, const struct conclusion_run *run,
+static void conclusion_take(const struct catch *catch, const struct catch_failure *f, const struct run *run,
                             struct job_result *out)
 {
     struct conclusion c;
     struct explanation x;
-    if (!explanation_read(&x, &c, run, explanation_parts(true), NULL))
+    if (!explanation_read(&x, &c, run, &(struct conclusion_request){.purpose = FOR_ANSWER}, NULL))
         return;
     x.run = f->run.id;
     if (!diagnostic_make(&out->diagnostic, &x, reproduce_is_possible(&c.verdict, run->store, NULL)))
@@ -66,14 +66,9 @@ static void conclusion_take(const struct catch *catch, const struct catch_failur
 
 static void failure_explain(const struct catch *c, const struct catch_failure *f, struct job_result *out)
 {
-    struct store_process *process = NULL;
-    struct conclusion_run run = {.store = store_open(f->run.path, STORE_READ, NULL)};
-    if (run.store && store_processes(run.store, &process, &run.processes, NULL)) {
-        run.process = process;
-        conclusion_take(c, f, &run, out);
-    }
-    store_processes_free(process, run.processes);
-    store_close(run.store);
+    RUN_SCOPED *run = run_open(f->run.path, NULL);
+    if (run)
+        conclusion_take(c, f, run, out);
 }
 
 static void command_store(const struct catch *c, const struct catch_failure *f)

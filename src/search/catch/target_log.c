@@ -130,7 +130,7 @@ static bool has_crashed(const struct incidents *all, const struct store_process 
 enum symptom_match target_log_match(const struct symptom *reported, const char *run, bool has_broken_promise)
 {
     struct store *s = store_open(run, STORE_READ, NULL);
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t processes = 0;
     struct incidents *all = NULL;
     if (s && store_processes(s, &process, &processes, NULL))
@@ -145,7 +145,6 @@ enum symptom_match target_log_match(const struct symptom *reported, const char *
         is_printed = matters && has_line(c, reported->text);
     }
     incidents_free(all);
-    store_processes_free(process, processes);
     store_close(s);
     return is_printed ? MATCH_SAME : MATCH_NONE;
 }

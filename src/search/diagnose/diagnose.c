@@ -19,7 +19,7 @@
  * there at the end. */
 static uint32_t test_process_choose(struct session *s, struct store *store)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     struct failure failure;
     uint32_t chosen = 0;
@@ -42,7 +42,6 @@ static uint32_t test_process_choose(struct session *s, struct store *store)
     for (size_t i = count; !chosen && i--;)
         if (!process[i].end || process[i].end == end)
             chosen = process[i].number;
-    store_processes_free(process, count);
     return chosen;
 }
 

@@ -56,7 +56,7 @@ void pause_read(struct pause *out, const char *path)
 static void recording_classify(struct pause *p, const char *path)
 {
     struct store *run = store_open(path, STORE_READ, NULL);
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     struct failure failure;
     bool is_timeout = true;
@@ -66,7 +66,6 @@ static void recording_classify(struct pause *p, const char *path)
         is_timeout = failure.command.end != FAILURE_END_TIMEOUT && holds_is_timeout(message);
         failure_fini(&failure);
     }
-    store_processes_free(process, count);
     store_close(run);
 
     if (is_timeout)

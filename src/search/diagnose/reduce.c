@@ -162,7 +162,7 @@ static void single_holds_add(struct search *x, const struct run_hold *all, size_
 
 static void holds_add(struct search *x, struct store *s)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t processes = 0;
     struct failure failure;
     struct failure_item item = {0};
@@ -173,7 +173,6 @@ static void holds_add(struct search *x, struct store *s)
         x->is_timeout = holds_is_timeout(item.message) || failure.command.end == FAILURE_END_TIMEOUT;
         failure_fini(&failure);
     }
-    store_processes_free(process, processes);
     if (item.process)
         stream_time(s, item.process, item.event, &failed, NULL);
 

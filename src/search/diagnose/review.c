@@ -63,7 +63,6 @@ bool review_open(struct review *r, struct subject *subject, const char *path, ui
 void review_close(struct review *r)
 {
     inspector_close(r->in);
-    store_processes_free(r->process, r->processes);
     store_close(r->store);
     free(r->hold);
     *r = (struct review){0};

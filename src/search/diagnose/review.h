@@ -23,7 +23,7 @@ struct review {
     struct subject *subject;
     const struct lines *lines;
     struct store *store;
-    struct store_process *process;
+    const struct store_process *process;
     size_t processes;
     struct run_hold *hold; /* of this process, with the inspector's times */
     size_t holds;

@@ -232,12 +232,11 @@ static bool is_failing_line(const struct test *t, const struct inspector *in, co
 
 void test_moment_find(struct session *s)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     struct store *store = store_open(s->base_path, STORE_READ, NULL);
     if (store && store_processes(store, &process, &count, NULL))
         s->test.moment = moment_find(store, process, count);
-    store_processes_free(process, count);
     store_close(store);
 }
 

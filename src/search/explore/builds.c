@@ -87,7 +87,7 @@ static void add_libraries(json_t *builds, struct store *run, uint32_t process)
 
 void builds_add_run(json_t *builds, const char *run, bool with_libraries)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     struct store *store = store_open(run, STORE_READ, NULL);
     if (store && store_processes(store, &process, &count, NULL)) {
@@ -97,7 +97,6 @@ void builds_add_run(json_t *builds, const char *run, bool with_libraries)
             if (with_libraries && process[i].number)
                 add_libraries(builds, store, process[i].number);
         }
-        store_processes_free(process, count);
     }
     store_close(store);
 }

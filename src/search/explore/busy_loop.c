@@ -89,7 +89,7 @@ static bool program_look(void *context, struct program *p)
 
 bool busy_loop_step(struct store *run, char *out, size_t size)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     struct waits w = {.most = WAITS_LEAST, .out = out, .size = size};
     size_t processes = 0;
     char loop[LOOP_TEXT];
@@ -103,7 +103,6 @@ bool busy_loop_step(struct store *run, char *out, size_t size)
             probe_programs_each(&(struct probe_request){run, &process[i], .processes = 1}, program_look, &w, NULL);
     }
     free(w.address);
-    store_processes_free(process, processes);
     if (w.most > WAITS_LEAST)
         return true;
 

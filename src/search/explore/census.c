@@ -123,7 +123,7 @@ void call_census_take(struct call_census *out, const char *path, const struct op
 
     const uint64_t from = change - MIN(change - after, length / 3);
     const uint64_t until = from + length;
-    struct store_process *all = NULL;
+    const struct store_process *all = NULL;
     size_t count = 0;
     struct store *s = store_open(path, STORE_READ, NULL);
     if (!s || !store_processes(s, &all, &count, NULL)) {
@@ -150,6 +150,5 @@ void call_census_take(struct call_census *out, const char *path, const struct op
         inspector_close(c.in);
         free(c.function);
     }
-    store_processes_free(all, count);
     store_close(s);
 }

@@ -65,7 +65,7 @@ struct explore_setting {
     bool excuses_no_nodes;   /* Each result goes through explore_nodeless_excuse. */
     const struct runner_test *test; /* of the command, for explore_companion_excuse; may be NULL */
     bool is_confined;        /* a run from elsewhere has chosen the command */
-    unsigned checks;         /* as in a try */
+    enum probing_depth probing; /* A try may change PROBING_IF_NEEDED. */
     /* May be NULL. A worker calls it with a failure's fingerprint as it is before the replays for the moment and the waits.
      * True skips those replays, which cost ten times as much as the run. */
     bool (*is_familiar)(void *context, const char *fingerprint, bool is_overdue);
@@ -82,7 +82,8 @@ struct explore_try {
     uint64_t aimed_at;       /* its openings come after this time */
     uint64_t harm_rule;      /* at which it is aimed (harm.h); 0: none */
     uint64_t census_length;  /* ns around a change of leader in which its calls are listed; 0: none */
-    unsigned checks;         /* CONCLUSION_READS and CONCLUSION_WAITS, in addition to those of the setting */
+    bool probes_reads;       /* PROBING_FOR_READS */
+    bool reads_waits;        /* FOR_WAITS */
     enum skip_search skips;
     bool may_ease_loops;     /* its plan may get sleeps for busy loops (busy_loop.h) */
     bool may_shorten_polls;  /* its plan may get `polls brief` */

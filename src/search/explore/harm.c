@@ -126,7 +126,7 @@ static uint64_t time_after(struct store *s, const struct exposure_source *source
 
 void exposure_finder_end(struct exposure_finder *f, struct store *s)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t processes = 0, count = 0;
     if (!f->out->count || !store_processes(s, &process, &processes, NULL)) {
         f->out->count = 0;
@@ -143,7 +143,6 @@ void exposure_finder_end(struct exposure_finder *f, struct store *s)
         f->out->exposure[count++] = x;
     }
     f->out->count = count;
-    store_processes_free(process, processes);
 }
 
 /* ---- in a search ---- */

@@ -107,16 +107,14 @@ static bool recording_read(struct shrink_origin *o, struct store *s, const char 
 
 static bool is_of_jvm(struct store *s)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     const struct store_process *busiest = NULL;
     store_processes(s, &process, &count, NULL);
     for (size_t i = 0; i < count; i++)
         if (!busiest || process[i].events > busiest->events)
             busiest = &process[i];
-    const bool is_jvm = busiest && busiest->exe && java_is_program(busiest->exe);
-    store_processes_free(process, count);
-    return is_jvm;
+    return busiest && busiest->exe && java_is_program(busiest->exe);
 }
 
 static bool origin_open(struct shrink_origin *o, const char *path, bool recorded, struct drd_error *e)

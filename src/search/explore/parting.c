@@ -7,7 +7,7 @@
 
 struct side {
     struct store *store;
-    struct store_process *process;
+    const struct store_process *process;
     size_t count;
 };
 
@@ -26,7 +26,6 @@ static bool side_open(struct side *s, const char *path, struct drd_error *e)
 
 static void side_close(struct side *s)
 {
-    store_processes_free(s->process, s->count);
     store_close(s->store);
 }
 

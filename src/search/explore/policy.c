@@ -212,11 +212,9 @@ void search_checks_choose(const struct search *s, struct explore_try *t)
 {
     const size_t failed = s->count[TRIAGE_CHECK];
     const uint64_t turn = (s->options.has_range ? t->seed : s->started) % PROBED_EVERY;
-    if (turn == 1)
-        t->checks |= CONCLUSION_READS;
+    t->probes_reads = turn == 1;
     t->spares_probes = may_skip_probes(s, t, turn);
-    if (failed < INSPECTED_FAILURES || failed < s->done / INSPECTED_FAILURES)
-        t->checks |= CONCLUSION_WAITS;
+    t->reads_waits = failed < INSPECTED_FAILURES || failed < s->done / INSPECTED_FAILURES;
     if (!s->options.share && !run_outcome_count(s->count, RUN_PASSED)) /* drd catch asks the test's runner. */
         t->skips = SKIPS_UNPRINTED;
 }

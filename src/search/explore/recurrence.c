@@ -89,10 +89,10 @@ static bool is_familiar(void *context, const char *fingerprint, bool is_overdue)
 
 void recurrence_prepare(struct explore_setting *setting, const struct shrink_origin *from)
 {
-    setting->checks = from->result.needs_probes ? CONCLUSION_READS : 0;
+    setting->probing = from->result.needs_probes ? PROBING_FOR_READS : PROBING_IF_NEEDED;
     if (!is_of_test_alone(from))
         return;
-    setting->checks = CONCLUSION_UNPROBED;
+    setting->probing = PROBING_NEVER;
     setting->is_familiar = is_familiar;
     setting->context = (void *)(uintptr_t)from;
 }

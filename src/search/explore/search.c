@@ -446,7 +446,7 @@ static bool start(struct search *s, struct explore_pool *pool, struct running *r
         *more = search_next(s, t, &plan, &running[place].sweep);
         s->options.holds = holds;
         if (s->options.omits_causes)
-            t->checks &= ~(unsigned)CONCLUSION_WAITS;
+            t->reads_waits = false;
         t->may_ease_loops = *more && t->plan;
         *c = (struct search_case){.seed = t->seed, .plan = plan, .is_of_sweep = running[place].sweep.kind, .harm_rule = t->harm_rule};
         text_copy(t->tactic ? t->tactic : "", c->tactic, sizeof c->tactic);

@@ -343,7 +343,7 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
     *s = (struct shrinker){.from = from, .o = o, .setting = o->setting, .path = path, .begun = monotonic_seconds(), .e = e,
                            .command = command_copy(from->command), .events = UINT64_MAX, .late = SHRINK_LATE};
     s->setting.is_confined = from->is_foreign;
-    s->setting.checks = from->result.needs_probes ? CONCLUSION_READS : 0;
+    s->setting.probing = from->result.needs_probes ? PROBING_FOR_READS : PROBING_IF_NEEDED;
     s->has_workload = !o->only_delays && shrink_has_workload(from);
     s->is_lean = from->is_jvm && !plan_has_faults(&from->plan) && !s->has_workload && !o->count;
     if (o->only_delays || s->is_lean)

@@ -161,7 +161,7 @@ static void slice_up(struct slices *t, size_t *count, const struct store_process
 static size_t slices_make(struct shrinker *s, struct slices *t)
 {
     struct store *store = store_open(s->path, STORE_READ, NULL);
-    struct store_process *process = NULL, *client[1024];
+    const struct store_process *process = NULL, *client[1024];
     size_t count = 0, clients = 0, slices = 0;
     uint64_t until = s->outcome.failed ? s->outcome.failed : s->outcome.world;
     bool good = store && store_processes(store, &process, &count, NULL);
@@ -177,7 +177,6 @@ static size_t slices_make(struct shrinker *s, struct slices *t)
     for (size_t i = 0; i < clients; i++)
         slice_up(t, &slices, client[i], zero, until);
     t->last = 4 * until + SECOND_NS;
-    store_processes_free(process, count);
     store_close(store);
     return slices;
 }

@@ -86,7 +86,7 @@ static void damages_pin(struct plan *plan, struct store *s, uint64_t begin)
 
 void suspects_read(struct suspects *x, const char *path, const struct plan *plan, const struct explore_outcome *out)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     struct workload_log log = {0};
     struct store *s = store_open(path, STORE_READ, NULL);
@@ -105,7 +105,6 @@ void suspects_read(struct suspects *x, const char *path, const struct plan *plan
         loss_free(loss);
         workload_log_fini(&log);
     }
-    store_processes_free(process, count);
     store_close(s);
 }
 

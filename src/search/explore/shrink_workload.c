@@ -81,7 +81,7 @@ static bool is_damage(const struct plan_step *step)
 static struct report report_read(const char *path, const struct explore_outcome *out, struct landmarks *landmarks)
 {
     struct report r = {0};
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     struct workload_log log = {0};
     struct store *s = store_open(path, STORE_READ, NULL);
@@ -93,7 +93,6 @@ static struct report report_read(const char *path, const struct explore_outcome 
             landmarks_init(landmarks, &log, begin, out);
         workload_log_fini(&log);
     }
-    store_processes_free(process, count);
     store_close(s);
     return r;
 }
@@ -126,9 +125,9 @@ void shrink_workload_prepare(struct shrinker *s)
 {
     const struct triage_result *wanted = &s->from->result;
     if (wanted->is_promise && !wanted->is_named_by_cause)
-        s->setting.checks = CONCLUSION_UNPROBED;
+        s->setting.probing = PROBING_NEVER;
     else if (!wanted->needs_probes)
-        s->setting.checks = CONCLUSION_PROBED_IF_FAILED;
+        s->setting.probing = PROBING_IF_FAILED;
     s->setting.is_familiar = needs_no_replay;
     s->setting.context = (void *)(uintptr_t)s->from;
 }

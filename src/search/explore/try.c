@@ -378,7 +378,7 @@ static uint64_t events_until(struct store *s, uint32_t process, uint64_t until)
 static void look_size(struct look *l, struct store *s)
 {
     struct explore_outcome *out = l->out;
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     out->events = out->result.events;
     out->messages = l->messages;
@@ -389,7 +389,6 @@ static void look_size(struct look *l, struct store *s)
         if (process[i].start <= l->begin + out->failed)
             out->events += events_until(s, process[i].number, l->begin + out->failed);
     }
-    store_processes_free(process, count);
     while (out->messages && l->sent[out->messages - 1] > out->failed)
         out->messages--;
 }
@@ -436,7 +435,7 @@ static void look_times(struct look *l, struct store *s)
 
 static void workload_look(struct store *run, struct explore_outcome *out)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     struct workload_log log;
     size_t count = 0;
     out->is_ready = out->is_unchecked = false;
@@ -452,7 +451,6 @@ static void workload_look(struct store *run, struct explore_outcome *out)
         actions_read(&out->actions, &log);
         workload_log_fini(&log);
     }
-    store_processes_free(process, count);
 }
 
 /* A workload's run with random faults has openings too, for the tactics that follow a broken rule. */
@@ -481,16 +479,24 @@ void explore_companion_excuse(const struct runner_test *test, const char *run, s
 static bool has_only_library(struct store *run)
 {
     struct own_probes own;
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     own_probes_find(run, &own);
     const bool is_read = !own.text && store_processes(run, &process, &count, NULL);
     const struct probe_request r = {run, process, count, .is_implicit = true};
     const bool has_library =
         is_read && (probe_has_file(&r, PROBE_NEEDS_LINK, NULL) || probe_has_file(&r, PROBE_NEEDS_C_LIBRARY, NULL));
-    store_processes_free(process, count);
     free(own.text);
     return has_library;
+}
+
+static enum probing_depth probing_of(const struct explore_setting *s, const struct explore_try *t, struct store *run)
+{
+    if (s->probing != PROBING_IF_NEEDED)
+        return s->probing;
+    if (t->spares_probes && has_only_library(run))
+        return PROBING_IF_FAILED;
+    return t->probes_reads ? PROBING_FOR_READS : PROBING_IF_NEEDED;
 }
 
 static void judge(struct store *run, const struct explore_setting *s, const struct explore_try *t,
@@ -505,8 +511,8 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
     plan_fini(&plan);
     l.finder = opening_finder_create(&out->openings, openings_after(s, t, out));
     const bool takes_shortcut = s->is_familiar && !slow_is_chosen(getenv(SLOW_VARIABLE), "familiar");
-    const unsigned checks = s->checks | t->checks | (t->spares_probes && has_only_library(run) ? CONCLUSION_PROBED_IF_FAILED : 0);
-    const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world, s->known, checks,
+    const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world, s->known,
+                                       probing_of(s, t, run), t->reads_waits ? FOR_WAITS : FOR_STATUS,
                                        takes_shortcut ? look_is_familiar : NULL,
                                        out->is_ready && s->faults ? look_step : NULL, t->skips, s->question, &out->answer};
     triage_judge_store(run, l.coverage ? &watch : NULL, &out->result);
@@ -556,14 +562,13 @@ static uint64_t elapsed_read(struct store *run)
 
 static bool is_mostly_loops(struct store *run)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     uint64_t events = 0;
     if (!store_fact(run, SIMULATE_CHARGED_FACT, NULL, 0) || !store_processes(run, &process, &count, NULL))
         return false;
     for (size_t i = 0; i < count; i++)
         events += process[i].events;
-    store_processes_free(process, count);
     return events >= POLLING_EVENTS;
 }
 

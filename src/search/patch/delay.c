@@ -66,7 +66,7 @@ static uint32_t visit_count(const char *run, const struct diagnosis_delay *d, co
 
 static uint64_t duration_read(struct store *s)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     struct failure failure;
     uint64_t ns = 0;
@@ -74,7 +74,6 @@ static uint64_t duration_read(struct store *s)
         ns = failure.duration;
         failure_fini(&failure);
     }
-    store_processes_free(process, count);
     return ns;
 }
 

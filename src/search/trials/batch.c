@@ -126,13 +126,12 @@ static void process_read(struct batch *b, struct store *run, uint32_t process, u
 
 bool batch_read(struct batch *b, const char *run, uint64_t moment)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     struct store *s = store_open(run, STORE_READ, NULL);
     const bool is_read = s && store_processes(s, &process, &count, NULL);
     for (size_t i = 0; is_read && i < count; i++)
         process_read(b, s, process[i].number, moment ? store_processes_begin(process, count) + moment : 0);
-    store_processes_free(process, count);
     store_close(s);
     return is_read;
 }

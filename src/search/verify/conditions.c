@@ -377,7 +377,7 @@ static uint64_t failure_time(const struct old_build *b)
     const struct triage_result *r = &b->origin.result;
     const char *event = *r->rule_event || r->kind != TRIAGE_VIOLATION ? r->rule_event : r->event;
     struct store *run = *event ? store_open(b->origin.path, STORE_READ, NULL) : NULL;
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     uint32_t number;
     uint64_t sequence;
@@ -389,7 +389,6 @@ static uint64_t failure_time(const struct old_build *b)
         const struct store_process *own = store_process_find(process, count, number);
         begin = own && b->programs.processes == 1 ? own->start : store_processes_begin(process, count);
     }
-    store_processes_free(process, count);
     store_close(run);
     return time > begin ? time - begin : 0;
 }

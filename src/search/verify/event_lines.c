@@ -8,7 +8,7 @@
 
 struct failed_run {
     struct store *store;
-    struct store_process *process;
+    const struct store_process *process;
     size_t processes;
 };
 
@@ -46,7 +46,6 @@ static struct plan plan_by_times(const struct shrink_origin *o)
             if (s->kind == kinds[i] && plan_names_event(s))
                 timed_step_add(&plan, &run, s);
     }
-    store_processes_free(run.process, run.processes);
     store_close(run.store);
     return plan;
 }

@@ -280,7 +280,7 @@ static bool events_read(struct inputs *all, struct store *s, uint32_t root, stru
 {
     char names[TEXT_MAX];
     struct trace_event event;
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t processes = 0;
     struct reader r = {.all = all, .event = &event, .lacks_secrets = mask_missing(s, names, sizeof names)};
     struct timeline *timeline = store_processes(s, &process, &processes, e) ? timeline_open(s, e) : NULL;
@@ -300,7 +300,6 @@ static bool events_read(struct inputs *all, struct store *s, uint32_t root, stru
     map_fini(&r.executed);
     flow_destroy(r.flow);
     timeline_close(timeline);
-    store_processes_free(process, processes);
     return more == 0;
 }
 

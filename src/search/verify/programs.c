@@ -48,7 +48,7 @@ static void module_add(void *context, const char *path, uint64_t base, const str
 void programs_read(struct programs *p, const char *run)
 {
     struct reading r = {p, store_open(run, STORE_READ, NULL)};
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     *p = (struct programs){0};
     if (r.store && store_processes(r.store, &process, &p->processes, NULL)) {
         for (size_t i = 0; i < p->processes; i++) {
@@ -56,7 +56,6 @@ void programs_read(struct programs *p, const char *run)
             if (process[i].exe && java_is_program(process[i].exe))
                 java_classes_read(&p->classes, r.store, process[i].number);
         }
-        store_processes_free(process, p->processes);
     }
     store_close(r.store);
 }
@@ -78,7 +77,7 @@ void programs_fini(struct programs *p)
 /* The process that first wrote the test's message. */
 static uint32_t failed_test_find(struct store *s)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     struct failure failure;
     size_t count = 0;
     uint32_t number = 0;
@@ -89,7 +88,6 @@ static uint32_t failed_test_find(struct store *s)
             number = p->number;
         failure_fini(&failure);
     }
-    store_processes_free(process, count);
     return number;
 }
 

@@ -53,7 +53,7 @@ static bool pool_open(struct reruns *r, struct drd_error *e)
         r->pooled.context = r;
     }
     if (r->subject->need.sight & (SIGHT_APPLIES | SIGHT_CLIENTS)) /* Otherwise only a failed run is probed for those. */
-        r->pooled.checks = CONCLUSION_APPLIES;
+        r->pooled.probing = PROBING_FOR_APPLIES;
     r->pool = explore_pool_create(&r->pooled, r->options->jobs, r->options->scratch, e);
     return r->pool != NULL;
 }

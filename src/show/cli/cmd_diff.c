@@ -98,15 +98,16 @@ static bool sides_read(struct side side[2], struct comparison *both, bool is_jso
 {
     for (int i = 0; i < 2; i++) {
         struct compared_run *r = &both->side[i];
-        r->run = (struct conclusion_run){side[i].view.store, side[i].view.process, side[i].view.count, NULL};
+        r->run = *side[i].view.run;
         r->conclusion = &side[i].conclusion;
         side[i].run = &r->events;
     }
     comparison_begin(both);
+    const struct conclusion_effort effort = {.probing =
+                                                 both->setup.are_twins ? PROBING_FOR_APPLIES : PROBING_FOR_READS};
+    const struct conclusion_request request = {FOR_STATUS, &effort, .expects_steps = true};
     for (int i = 0; i < 2; i++) {
-        const unsigned wanted =
-            CONCLUSION_STEPS | CONCLUSION_NO_ALIASES | (both->setup.are_twins ? CONCLUSION_APPLIES : 0);
-        if (!conclusion_read(&side[i].conclusion, &both->side[i].run, wanted, e))
+        if (!conclusion_read(&side[i].conclusion, &both->side[i].run, &request, e))
             return error_wrap(e, "%s", side[i].view.path);
     }
     const bool is_read = comparison_read(both, e);
@@ -417,12 +418,12 @@ static bool is_commit(const char *word)
 }
 
 /* Probes can take minutes in a suite, so they only look for a violation in a run whose tests have passed. */
-static bool failure_conclude(struct conclusion *c, const struct conclusion_run *run, struct drd_error *e)
+static bool failure_conclude(struct conclusion *c, const struct run *run, struct drd_error *e)
 {
-    static const unsigned attempts[] = {CONCLUSION_UNPROBED, 0};
+    static const struct conclusion_effort attempts[] = {{.probing = PROBING_NEVER}, {.probing = PROBING_FOR_READS}};
     for (size_t i = 0; i < sizeof attempts / sizeof *attempts; i++) {
         struct run_end end;
-        if (!conclusion_read(c, run, CONCLUSION_NO_ALIASES | attempts[i], e))
+        if (!conclusion_read(c, run, &(struct conclusion_request){.effort = &attempts[i]}, e))
             return false;
         run_end_read(&end, c, run);
         if (end.kind == RUN_END_FAILED)
@@ -436,7 +437,7 @@ static bool failure_conclude(struct conclusion *c, const struct conclusion_run *
 static bool changes_since(struct changed_code *out, const char *commit, struct side *s, const struct json_writer *j,
                           struct drd_error *e)
 {
-    const struct conclusion_run run = {s->view.store, s->view.process, s->view.count, NULL};
+    const struct run run = *s->view.run;
     char own[COMMIT_SIZE];
     if (*s->node || has_event_options())
         return error_set(e, DRD_EXIT_USAGE, "a commit and a run cannot be compared by nodes or events");

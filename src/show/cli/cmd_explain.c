@@ -14,6 +14,7 @@
 #include "cli/cached_answer.h"
 #include "cli/here.h"
 #include "cli/proof_progress.h"
+#include "conclude/aliases.h"
 #include "conclude/conclude.h"
 #include "conclude/states.h"
 #include "doc/fold.h"
@@ -99,7 +100,7 @@ static int failure_exit(const struct conclusion *c)
 struct judged {
     struct run_view v;
     struct conclusion conclusion;
-    struct explanation explanation; /* only with CONCLUSION_ACCOUNT */
+    struct explanation explanation; /* only for an answer */
 };
 
 static void judged_fini(struct judged *j)
@@ -110,17 +111,17 @@ static void judged_fini(struct judged *j)
 }
 
 /* Takes an open run, and closes it on failure. */
-static bool judged_conclude(struct judged *j, unsigned wanted, struct drd_error *e)
+static bool judged_conclude(struct judged *j, const struct conclusion_request *request, struct drd_error *e)
 {
-    struct conclusion_run run = { .store = j->v.store, .process = j->v.process, .processes = j->v.count };
+    const struct run *run = j->v.run;
     bool good = !prove_it || run_view_index(&j->v, e);
-    run.store = j->v.store; /* Indexing opens the run again. */
-    if (good)
-        derived_hide(run.store, no_probes);
-    if (wanted & CONCLUSION_ACCOUNT)
-        good = good && explanation_read(&j->explanation, &j->conclusion, &run, wanted, e);
+    derived_hide(run->store, no_probes);
+    if (!request)
+        good = good && conclusion_read(&j->conclusion, run, NULL, e);
+    else if (request->is_exhaustive) /* JSON is printed at once. */
+        good = good && explanation_read(&j->explanation, &j->conclusion, run, request, e);
     else
-        good = good && conclusion_read(&j->conclusion, &run, wanted, e);
+        good = good && explanation_read_first(&j->explanation, &j->conclusion, run, request, e);
     if (!good)
         run_view_close(&j->v);
     return good;
@@ -130,7 +131,7 @@ static bool judged_conclude(struct judged *j, unsigned wanted, struct drd_error 
 static bool judged_read(struct judged *j, const char *name, struct drd_error *e)
 {
     *j = (struct judged){ 0 };
-    return run_view_open(&j->v, name, e) && judged_conclude(j, 0, e);
+    return run_view_open(&j->v, name, e) && judged_conclude(j, NULL, e);
 }
 
 /* ---- the proof ---- */
@@ -214,7 +215,7 @@ static bool wanted_fingerprint(char out[FINGERPRINT_NAME], struct drd_error *e)
 
 static bool is_same(const char *wanted, const char *found)
 {
-    return strcmp(wanted, strchr(wanted, ':') ? found : found + strcspn(found, ":") + 1) == 0;
+    return *found && strcmp(wanted, strchr(wanted, ':') ? found : found + strcspn(found, ":") + 1) == 0;
 }
 
 static int explain_exit(const struct conclusion *c)
@@ -228,7 +229,7 @@ static int explain_exit(const struct conclusion *c)
 static int bisect_exit(const struct conclusion *c, const char *wanted, const char *found)
 {
     const struct verdict *v = &c->verdict;
-    if (*wanted && *found && is_same(wanted, found))
+    if (*wanted && is_same(wanted, found))
         return DRD_EXIT_DIFFERS;
     if (v->promise || v->status == VERDICT_VIOLATED || failure_exit(c) == DRD_EXIT_DIFFERS)
         return *wanted ? DRD_EXIT_CANNOT : DRD_EXIT_DIFFERS;
@@ -263,6 +264,8 @@ static int run_bisect(struct cmd_context *c)
     if (!judged_read(&j, c->argc ? c->argv[0] : NULL, &c->error))
         return DRD_EXIT_CANNOT;
     fingerprint_name(&j.conclusion.verdict, found);
+    if (*wanted && !is_same(wanted, found))
+        aliases_find(&j.conclusion, j.v.run);
     if (*wanted && strstr(j.conclusion.aliases, wanted)) /* An earlier release gave the failure that name. */
         memcpy(wanted, found, sizeof wanted);
     int code = bisect_exit(&j.conclusion, wanted, found);
@@ -277,7 +280,7 @@ static bool end_read(struct run_end *end, const char *name, struct drd_error *e)
     struct judged j = {0};
     if (!judged_read(&j, name, e))
         return false;
-    run_end_read(end, &j.conclusion, &(struct conclusion_run){j.v.store, j.v.process, j.v.count, NULL});
+    run_end_read(end, &j.conclusion, j.v.run);
     own_probes_inherit(j.v.store);
     const bool has_tests = output_check_tests_ran(j.v.path, (char *[]){"", NULL}, e);
     judged_fini(&j);
@@ -301,7 +304,7 @@ static int run_same_end(struct cmd_context *c)
     return is_alike ? DRD_EXIT_DIFFERS : may_hide ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }
 
-/* drd ls and drd triage know then what was found out. */
+/* drd ls then knows what was found out. */
 static void verdict_keep(struct judged *j, const struct triage_result *result, size_t count)
 {
     char cache[PATH_MAX], path[PATH_MAX];
@@ -356,8 +359,7 @@ static void pager_wait_print(const struct verdict_style *style)
     fflush(stdout);
 }
 
-static void print_text(const struct cmd_context *c, struct judged *j, struct explanation x, unsigned wanted,
-                       struct answer_text *a)
+static void print_text(const struct cmd_context *c, struct judged *j, struct explanation x, struct answer_text *a)
 {
     struct verdict_style style = cmd_style(c);
     style.width = verdict_width();
@@ -386,13 +388,12 @@ static void print_text(const struct cmd_context *c, struct judged *j, struct exp
     }
 
     /* Comparing the nodes' data can take longer than all the rest, so the user reads the screen meanwhile. */
-    const struct conclusion_run run = { .store = j->v.store, .process = j->v.process, .processes = j->v.count };
-    if (states_lead_is_due(&j->conclusion, &run, wanted)) {
+    if (!no_source && states_lead_is_due(&j->conclusion, j->v.run)) {
         struct diagnostic addition;
         const bool was_cut_short = verdict_gap(x.verdict, GAP_ANSWER_CUT_SHORT) != NULL;
         answer_flush(a);
         pager_wait_print(&style);
-        explanation_add_lead(&j->conclusion, &run, wanted);
+        explanation_add_lead(&j->conclusion, j->v.run);
         if (has_screen && diagnostic_make_addition(&addition, &x, replays, was_cut_short)) {
             diagnostic_print_addition(&addition, &style, a->out);
             fputc('\n', a->out);
@@ -402,7 +403,7 @@ static void print_text(const struct cmd_context *c, struct judged *j, struct exp
     explanation_print(&x, has_screen ? &screen : NULL, is_brief, &style, a->out);
 }
 
-static void answer_print(const struct cmd_context *c, struct judged *j, unsigned wanted, struct answer_text *a)
+static void answer_print(const struct cmd_context *c, struct judged *j, struct answer_text *a)
 {
     char id[REFS_ID + 1];
     struct explanation x = j->explanation;
@@ -411,7 +412,7 @@ static void answer_print(const struct cmd_context *c, struct judged *j, unsigned
     if (c->json)
         print_json(&x, a->out);
     else
-        print_text(c, j, x, wanted, a);
+        print_text(c, j, x, a);
     answer_flush(a);
     fclose(a->out);
 }
@@ -419,11 +420,9 @@ static void answer_print(const struct cmd_context *c, struct judged *j, unsigned
 /* Prints the answer, caches it, and closes the run. Returns the exit code. */
 static int answer_find(struct cmd_context *c, struct judged *j, bool is_cacheable)
 {
-    unsigned wanted = explanation_parts(!no_source);
-    wanted |= c->json ? CONCLUSION_UNSHOWN : CONCLUSION_NO_LEAD;
-    if (no_passing)
-        wanted &= ~(unsigned)CONCLUSION_PASSING;
-    if (!judged_conclude(j, wanted, &c->error))
+    const struct conclusion_request request = {no_source ? FOR_ACCOUNT : FOR_ANSWER, .omits_passing_run = no_passing,
+                                               .is_exhaustive = c->json};
+    if (!judged_conclude(j, &request, &c->error))
         return cmd_failed(c);
     if (prove_it && !judged_prove(j, &c->error)) {
         judged_fini(j);
@@ -431,22 +430,20 @@ static int answer_find(struct cmd_context *c, struct judged *j, bool is_cacheabl
     }
 
     struct answer_text answer = {0};
-    answer_print(c, j, wanted, &answer);
+    answer_print(c, j, &answer);
     const bool is_final = is_cacheable && cached_answer_is_final(&j->conclusion.verdict, answer.has_obstacle);
 
     const int code = explain_exit(&j->conclusion);
     char *question = is_final ? question_make(c, &j->v) : NULL; /* The passing run may have been probed meanwhile. */
     char *path = xstrdup(j->v.path);
-    const struct conclusion_run run = { .store = j->v.store, .process = j->v.process, .processes = j->v.count };
-    struct triage_result *result = xcalloc(TRIAGE_FAILURES, sizeof *result);
-    triage_judge_read(path, &run, &j->conclusion, false, result);
-    verdict_keep(j, result, triage_judge_others(&run, &j->conclusion, result));
+    struct triage_result result;
+    triage_judge_briefly(path, j->v.run, &j->conclusion, &result);
+    verdict_keep(j, &result, 1);
     if (question) {
         char *files = consulted_text();
         cached_answer_store(path, question, files, answer.text, code);
         free(files);
     }
-    free(result);
     free(path);
     free(question);
     free(answer.text);

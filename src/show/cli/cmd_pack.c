@@ -180,10 +180,9 @@ static bool make(struct store *run, const char *path, const char *out, struct pa
 /* The original is decrypted, because the replay of a copy gets no masked secrets. */
 static void decrypt(struct store *run)
 {
-    struct run_view v = {.store = run};
-    if (store_processes(run, &v.process, &v.count, NULL))
+    const struct run_view v = {.run = run_of(run, NULL)};
+    if (v.run)
         run_view_decrypt(&v);
-    store_processes_free(v.process, v.count);
 }
 
 /* The other machine may have no source, so a failed run gets the lines that its explanation shows. */

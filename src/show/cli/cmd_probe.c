@@ -250,8 +250,7 @@ static bool file_print(struct cmd_context *c)
     if (!run_view_open(&v, c->argc ? c->argv[0] : NULL, &c->error))
         return false;
     bool is_printed = watch_setting_is_carried(v.store) && watched_print(v.store);
-    if (!is_printed &&
-        conclusion_prepare(&(struct conclusion_run){v.store, v.process, .processes = v.count}, &c->error)) {
+    if (!is_printed && conclusion_prepare(v.run, &c->error)) {
         char *text = probe_text_in_use(v.store), *name = store_fact_text(v.store, PROBED_FACT);
         is_printed =
             text || error_set(&c->error, DRD_EXIT_NOTHING, "this run uses no probe file; --guess prints a guessed one");

@@ -48,7 +48,7 @@ static const struct args_option options[] = {
 /* One replay as this command knows it. */
 struct job {
     struct store *store;
-    struct store_process *process;
+    const struct store_process *process;
     size_t count;
     bool *wanted;
     struct replay_options replay;
@@ -150,8 +150,8 @@ static bool debug(struct job *job, bool has_event, struct drd_error *e)
     if (option.dlv) /* also after --gdb, so that it can be added to a command that drd explain printed */
         debugger.client = DEBUGGER_DELVE;
     struct debugger_decision decision;
-    const struct conclusion_run run = {job->store, job->process, job->count, NULL};
-    const struct run_view view = {.store = job->store, .process = job->process, .count = job->count};
+    const struct run run = {job->store, job->process, job->count};
+    const struct run_view view = {.store = job->store, .run = run_of(job->store, NULL), .process = job->process, .count = job->count};
     if (has_event)
         replay_decision_aim(&run, &job->until, &debugger, &decision);
     else if (!option.nodes.count)
@@ -226,7 +226,6 @@ static bool drive(struct job *job, struct cmd_context *c, const char *path, int 
 
 static void job_fini(struct job *job)
 {
-    store_processes_free(job->process, job->count);
     free(job->wanted);
     gdb_answers_destroy(job->answers);
     if (job->words.we_wordv)

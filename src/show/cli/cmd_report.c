@@ -65,9 +65,8 @@ static uint64_t events_of(const struct run_view *v)
 static bool side_judge(struct side *s, struct drd_error *e)
 {
     const struct run_view *v = &s->view;
-    const struct conclusion_run run = {.store = v->store, .process = v->process, .processes = v->count};
-    const unsigned wanted = explanation_parts(!options.no_source) | CONCLUSION_STEPS | CONCLUSION_NO_ALIASES;
-    if (!explanation_read(&s->explanation, &s->conclusion, &run, wanted, e))
+    const struct conclusion_request request = {options.no_source ? FOR_ACCOUNT : FOR_ANSWER, .expects_steps = true};
+    if (!explanation_read(&s->explanation, &s->conclusion, v->run, &request, e))
         return false;
     if (strcmp(s->conclusion.state, "recording") != 0) /* a page for every run, also where there is no Raft */
         return true;
@@ -151,10 +150,8 @@ static bool side_read(struct side *s, struct report_run *run, struct drd_error *
         outcome_init(&run->outcome, run->verdict);
     side_ask(s, run);
 
-    const struct conclusion_run whole = {
-        .store = s->view.store, .process = s->view.process, .processes = s->view.count};
     if (!run->verdict->autopsy)
-        run->incidents = conclusion_incidents(&s->conclusion, &whole);
+        run->incidents = conclusion_incidents(&s->conclusion, s->view.run);
     return true;
 }
 
@@ -272,7 +269,7 @@ static void differences_pin(struct report *r)
 static bool sides_compare(struct side side[2], struct report *r, struct comparison *both, struct drd_error *e)
 {
     for (int i = 0; i < 2; i++) {
-        both->side[i].run = (struct conclusion_run){side[i].view.store, side[i].view.process, side[i].view.count, NULL};
+        both->side[i].run = *side[i].view.run;
         both->side[i].conclusion = &side[i].conclusion;
     }
     comparison_begin(both);

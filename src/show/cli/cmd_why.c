@@ -59,7 +59,7 @@ static bool word_take(struct job *job, const char *word)
 }
 
 /* The run is optional. A short word is a node or a row, even if the id of a run begins with it. */
-static bool run_open(struct job *job, struct drd_error *e)
+static bool job_open(struct job *job, struct drd_error *e)
 {
     const char *first = *job->word ?: "";
     struct drd_error ignored = {0};
@@ -249,11 +249,11 @@ static void no_line_report(const struct explanation *x, const struct drd_error *
 
 static bool first_answer(struct job *job, struct drd_error *e)
 {
-    const struct conclusion_run run = {job->run.store, job->run.process, job->run.count, NULL};
+    const struct run *run = job->run.run;
     struct conclusion *c = xmalloc(sizeof *c);
     struct explanation x;
-    const unsigned wanted = CONCLUSION_ACCOUNT | CONCLUSION_READS | CONCLUSION_STEPS | CONCLUSION_NO_ALIASES;
-    if (!explanation_read(&x, c, &run, wanted, e)) {
+    const struct conclusion_request request = {FOR_ACCOUNT, .expects_steps = true, .omits_passing_run = true};
+    if (!explanation_read(&x, c, run, &request, e)) {
         free(c);
         return false;
     }
@@ -263,11 +263,11 @@ static bool first_answer(struct job *job, struct drd_error *e)
     job->why.windows = 0;
 
     if (options.failure && c->verdict.finding && !c->verdict.stalls) /* A violation makes the conclusion skip them. */
-        c->verdict.stalls = stalls_find(c, &run, false);
+        c->verdict.stalls = stalls_find(c, run, false);
 
     struct account *account = c->verdict.account;
     if (c->moment.source == MOMENT_CALL && account->item && !account_place(account).line) /* Only a replay shows it. */
-        account_find_source(account, c, &run, true);
+        account_find_source(account, c, run, true);
 
     struct drd_error reason = {0};
     const enum question *questions =
@@ -352,7 +352,7 @@ static int run_why(struct cmd_context *c)
 {
     struct job job = {.word = (const char *const *)c->argv};
     bool ok = options.events >= 0 || error_set(&c->error, DRD_EXIT_USAGE, "--events must be positive");
-    if (!ok || !run_open(&job, &c->error))
+    if (!ok || !job_open(&job, &c->error))
         return cmd_failed(c);
 
     job.why = (struct why){job.run.store,

@@ -384,12 +384,14 @@ static bool chain_make(const struct ask *q, FILE *out, struct drd_error *e)
 {
     struct gdb_answers *a = q->a;
     struct conclusion c;
-    const struct conclusion_run run = { .store = a->store, .process = a->process, .processes = a->count };
-    if (!conclusion_read(&c, &run, CONCLUSION_INPUTS | CONCLUSION_NO_ALIASES, e))
+    const struct run run = { .store = a->store, .process = a->process, .processes = a->count };
+    if (!conclusion_read(&c, &run, NULL, e))
         return false;
-    chain_print(q, &c.verdict, out);
+    const bool has_chain = conclusion_chain_extend(&c, &run, e);
+    if (has_chain)
+        chain_print(q, &c.verdict, out);
     conclusion_fini(&c);
-    return true;
+    return has_chain;
 }
 
 static bool answer_chain(struct ask *q, struct drd_error *e)

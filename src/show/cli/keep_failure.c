@@ -8,6 +8,7 @@
 
 #include "answer/answer.h"
 #include "cli/cmd.h"
+#include "conclude/aliases.h"
 #include "conclude/conclude.h"
 #include "conclude/failed_tests.h"
 #include "replay/packing.h"
@@ -20,33 +21,29 @@
 
 bool keep_failure_note(struct store *run)
 {
-    struct store_process *process = NULL;
+    const struct store_process *process = NULL;
     size_t count = 0;
     struct workload_log log = {0};
     if (store_processes(run, &process, &count, NULL))
         workload_log_read(&log, run, process, count, NULL);
     const bool is_broken = log.broken;
     workload_log_fini(&log);
-    store_processes_free(process, count);
     return is_broken ? store_fact_set(run, PASSED_WITH_FAILED_TEST, "1", NULL) : output_note_failed_test(run);
 }
 
 bool keep_stacks(struct store *run, char *names, struct drd_error *e)
 {
-    struct store_process *process = NULL;
-    size_t count = 0;
-    if (!store_processes(run, &process, &count, e))
-        return false;
-
     struct conclusion c;
     struct explanation x;
-    const struct conclusion_run judged = {.store = run, .process = process, .processes = count};
-    const bool is_read = explanation_read(&x, &c, &judged, CONCLUSION_SOURCE | CONCLUSION_ACCOUNT, e);
+    const struct run *judged = run_of(run, e);
+    const struct conclusion_request request = {FOR_ANSWER, .omits_passing_run = true};
+    const bool is_read = judged && explanation_read(&x, &c, judged, &request, e);
     if (is_read) /* The run has stored its source lines now. */
         explanation_fini(&x);
     if (is_read && names) {
         struct conclusion unprobed;
-        if (conclusion_read_unprobed(&unprobed, &c, &judged))
+        aliases_find(&c, judged);
+        if (aliases_read_unprobed(&unprobed, &c, judged))
             conclusion_fini(&unprobed);
         failed_tests_names(&c, names);
         links_store(&c, run);
@@ -55,7 +52,6 @@ bool keep_stacks(struct store *run, char *names, struct drd_error *e)
     const bool is_kept = is_read && (!has_shutdown || failure_pin(&c.failure, run, e));
     if (is_read)
         conclusion_fini(&c);
-    store_processes_free(process, count);
     return is_kept;
 }
 

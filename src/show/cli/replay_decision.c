@@ -18,7 +18,7 @@
 
 /* Reading a large run takes long. Only probed nodes need it, and those whose decision drd explain has found. A
  * read-only run can keep neither. */
-static bool may_have_decision(const struct conclusion_run *run, uint32_t process)
+static bool may_have_decision(const struct run *run, uint32_t process)
 {
     uint64_t events = 0;
     for (size_t i = 0; i < run->processes; i++)
@@ -29,10 +29,10 @@ static bool may_have_decision(const struct conclusion_run *run, uint32_t process
     return replay_frames_have_decision(run->store, process) || (p && probed_has_nodes(run->store, p, 1));
 }
 
-static bool cause_read(struct conclusion *c, const struct conclusion_run *run, uint32_t process)
+static bool cause_read(struct conclusion *c, const struct run *run, uint32_t process)
 {
     struct drd_error ignored = {0};
-    if (!may_have_decision(run, process) || !conclusion_read(c, run, CONCLUSION_NO_ALIASES, &ignored))
+    if (!may_have_decision(run, process) || !conclusion_read(c, run, NULL, &ignored))
         return false;
     const bool has_decision = c->verdict.cause.rule_break || decision_is_probed(&c->verdict);
     if (has_decision && decision_witness(&c->verdict)->process == process)
@@ -63,8 +63,8 @@ static bool is_decision(struct verdict *v, struct store *s, const struct step_at
     return step_index_find(v->steps, at, &step) && step.sequence == named->sequence && step.part == named->part;
 }
 
-void replay_decision_aim(const struct conclusion_run *run, const struct step_at *named,
-                         struct debugger_options *options, struct debugger_decision *decision)
+void replay_decision_aim(const struct run *run, const struct step_at *named, struct debugger_options *options,
+                         struct debugger_decision *decision)
 {
     struct conclusion c;
     if (!cause_read(&c, run, options->process))
@@ -109,7 +109,7 @@ bool replay_step_aim(const struct run_view *run, const struct step_at *at, struc
     return ok;
 }
 
-void replay_decision_suggest(const struct conclusion_run *run, uint32_t process)
+void replay_decision_suggest(const struct run *run, uint32_t process)
 {
     struct conclusion c;
     char event[RAFT_NODE_NAME + 32], word[4 * sizeof event];

@@ -42,7 +42,7 @@ bool comparison_read(struct comparison *c, struct drd_error *e)
         run_end_read(&r->end, r->conclusion, &r->run);
         r->names = (struct step_names){r->conclusion->model, r->run.process, r->run.processes};
         diff_run_init(&r->events, r->run.process, r->run.processes, r->conclusion->model);
-        r->events.step_index = r->conclusion->verdict.steps;
+        r->events.step_index = conclusion_steps(r->conclusion, &r->run);
         r->events.raft_messages = r->conclusion->verdict.record.evidence.messages;
         r->events.has_all_facts = c->setup.are_twins && is_probed(&c->side[0]) == is_probed(&c->side[1]);
         for (int side = 0; side < 2; side++) {

@@ -10,7 +10,7 @@
 #define DIFF_TICK_NS 100000 /* of diff_event.time */
 
 struct compared_run {
-    struct conclusion_run run;     /* set by the caller */
+    struct run run;                /* set by the caller */
     struct conclusion *conclusion; /* likewise */
     struct step_names names;
     struct run_end end;

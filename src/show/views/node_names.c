@@ -22,7 +22,7 @@ static const struct store_process *process_named(const struct store_process *pro
 }
 
 /* Probes may add nodes, so the run gets the facts that `drd explain` would give it. A damaged run has no names. */
-static struct short_names short_names_read(const struct conclusion_run *run)
+static struct short_names short_names_read(const struct run *run)
 {
     struct short_names names = {0};
     struct drd_error ignored = {0};
@@ -53,8 +53,7 @@ static void known_add(char known[KNOWN_SIZE], const char *name)
     text_appendf(known, KNOWN_SIZE, "%s%s", *known ? ", " : "", name);
 }
 
-static bool fail_unknown(const struct conclusion_run *run, const struct short_names *names, const char *name,
-                         struct drd_error *e)
+static bool fail_unknown(const struct run *run, const struct short_names *names, const char *name, struct drd_error *e)
 {
     char known[KNOWN_SIZE] = "";
     for (size_t i = 0; i < names->count; i++) {
@@ -74,8 +73,7 @@ static bool is_namesake(const struct short_name *n, const char *name)
     return text_starts(n->name, name) && n->name[strlen(name)] == '.';
 }
 
-static bool incarnations_add(const struct conclusion_run *run, const char *name, struct named_nodes *out,
-                             struct drd_error *e)
+static bool incarnations_add(const struct run *run, const char *name, struct named_nodes *out, struct drd_error *e)
 {
     if (process_named(run->process, run->processes, name)) {
         struct named_node *added = ARRAY_ADD(out->item, out->count);
@@ -110,13 +108,8 @@ static bool incarnations_add(const struct conclusion_run *run, const char *name,
 
 bool named_nodes_add(struct store *s, const char *name, struct named_nodes *out, struct drd_error *e)
 {
-    struct store_process *process;
-    size_t processes;
-    if (!store_processes(s, &process, &processes, e))
-        return false;
-    const bool is_found = incarnations_add(&(struct conclusion_run){s, process, processes, NULL}, name, out, e);
-    store_processes_free(process, processes);
-    return is_found;
+    const struct run *run = run_of(s, e);
+    return run && incarnations_add(run, name, out, e);
 }
 
 bool named_node_resolve(struct store *s, const struct short_names *known, const char *name, struct named_node *out,

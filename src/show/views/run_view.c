@@ -69,19 +69,20 @@ bool run_view_open(struct run_view *v, const char *reference, struct drd_error *
         run_view_close(v);
         return false;
     }
-    if (!store_processes(v->store, &v->process, &v->count, e)) {
+    v->run = run_of(v->store, e);
+    if (!v->run) {
         run_view_close(v);
         return false;
     }
+    v->process = v->run->process;
+    v->count = v->run->processes;
     find_limits(v);
-    tracer_keep_begin(v->store, v->process);
+    tracer_keep_begin(v->run);
     return true;
 }
 
 void run_view_close(struct run_view *v)
 {
-    tracer_keep_end(v->store);
-    store_processes_free(v->process, v->count);
     store_close(v->store);
     memset(v, 0, sizeof *v);
 }
@@ -89,16 +90,11 @@ void run_view_close(struct run_view *v)
 static bool make_rows(struct run_view *v, struct drd_error *e)
 {
     struct progress progress = { .what = "indexing" };
-    tracer_keep_end(v->store);
-    store_close(v->store);
-    v->store = store_open(v->path, STORE_WRITE, e);
-    bool ok = v->store && protocol_index(v->store, progress_report, &progress, e);
+    struct store *writer = store_open(v->path, STORE_WRITE, e);
+    const bool ok = writer && protocol_index(writer, progress_report, &progress, e);
     progress_finish(&progress);
-    store_close(v->store);
-    v->store = ok ? store_open(v->path, STORE_READ, e) : NULL;
-    if (v->store)
-        tracer_keep_begin(v->store, v->process);
-    return v->store != NULL;
+    store_close(writer);
+    return ok;
 }
 
 /* Rows can be put into the file: it is finished, ours to write, and holds what they are made of. */
@@ -170,13 +166,13 @@ bool run_view_rows(struct run_view *v, struct drd_error *e)
 
 bool run_view_probe(const struct run_view *v, struct drd_error *e)
 {
-    return conclusion_prepare(&(struct conclusion_run){.store = v->store, .process = v->process, .processes = v->count}, e);
+    return conclusion_prepare(v->run, e);
 }
 
 void run_view_decrypt(const struct run_view *v)
 {
     struct drd_error why = {0};
-    if (!probing_decrypt(&(struct conclusion_run){.store = v->store, .process = v->process, .processes = v->count}, &why))
+    if (!probing_decrypt(v->run, &why))
         cmd_warn("TLS was not decrypted: %s", why.message);
 }
 

@@ -4,13 +4,14 @@
 
 #include "views/context.h"
 #include "store/refs.h"
-#include "store/store.h"
+#include "store/run.h"
 
 struct run_view {
     char path[PATH_MAX];
     char event[PATH_MAX];          /* "n2@4711" if one was named, else "" */
     struct store *store;
-    struct store_process *process; /* in order of number */
+    const struct run *run;
+    const struct store_process *process; /* in order of number */
     size_t count;
     uint64_t begin, end;           /* ns: first start and last known moment of all processes */
 };

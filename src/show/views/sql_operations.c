@@ -89,8 +89,7 @@ static bool table_fill(const struct run_view *run, const struct operations *all,
 static bool operations_read(struct checked *all, const struct run_view *run, struct drd_error *e)
 {
     struct step_view view = {0};
-    bool is_read = step_view_open(&view, run, STEPS_AS_DATA, e) &&
-                   checked_read(all, &(struct conclusion_run){run->store, run->process, run->count, NULL}, e) &&
+    bool is_read = step_view_open(&view, run, STEPS_AS_DATA, e) && checked_read(all, run->run, e) &&
                    operations_of_clients(&all->history, run->store, run->process, run->count, e);
     if (is_read && view.names.model && view.names.model->nodes)
         is_read = operations_of_nodes(&all->history, run->store, run->process, run->count, view.names.model, e);

@@ -182,8 +182,7 @@ static bool may_have_probed_messages(const struct run_view *run)
     if (!store_has(run->store, STORE_STREAMS))
         return protocol_is_indexed(run->store);
     /* The generic reader derives messages from datagrams too, which are on no connection, and so have no rows. */
-    return derived_any(run->store) || has_row(db, "SELECT 1 FROM mark_row") ||
-           probing_may_extend(&(struct conclusion_run){run->store, run->process, run->count, NULL});
+    return derived_any(run->store) || has_row(db, "SELECT 1 FROM mark_row") || probing_may_extend(run->run);
 }
 
 static void on_wire_read(struct filler *f, sqlite3 *db)

@@ -10,7 +10,7 @@
 #include "util/text.h"
 
 /* Probing replays the run. If adapters read the messages of separate processes, it would add only applies. */
-static bool needs_probes(const struct raft_model *m, const struct conclusion_run *run)
+static bool needs_probes(const struct raft_model *m, const struct run *run)
 {
     const bool is_read = m->messages && !m->shared.processes && !store_fact(run->store, PROBED_FACT, NULL, 0);
     const struct probe_request r = {run->store, run->process, run->processes, .is_implicit = true};
@@ -18,7 +18,7 @@ static bool needs_probes(const struct raft_model *m, const struct conclusion_run
 }
 
 /* A failed run often has a broken rule. If it also has its probed facts, the conclusion's model is the only one. */
-static bool may_begin_with_cause(const struct conclusion_run *run)
+static bool may_begin_with_cause(const struct run *run)
 {
     char status[16] = "0";
     store_fact(run->store, "exit_status", status, sizeof status);
@@ -28,12 +28,12 @@ static bool may_begin_with_cause(const struct conclusion_run *run)
 }
 
 /* Leaves the view as it is if the run is damaged. */
-static void cause_read(struct step_view *v, const struct conclusion_run *run)
+static void cause_read(struct step_view *v, const struct run *run)
 {
     struct drd_error ignored = {0};
     struct conclusion *c = xmalloc(sizeof *c);
-    const bool is_read = v->model ? conclusion_read(c, run, CONCLUSION_NO_ALIASES, &ignored)
-                                  : conclusion_read_if_broken(c, run, CONCLUSION_NO_ALIASES, &ignored);
+    const bool is_read =
+        v->model ? conclusion_read(c, run, NULL, &ignored) : conclusion_read_if_broken(c, run, &ignored);
     if (!is_read) {
         free(c);
         return;
@@ -50,16 +50,15 @@ static void cause_read(struct step_view *v, const struct conclusion_run *run)
 bool step_view_open(struct step_view *v, const struct run_view *run, enum step_view_use use, struct drd_error *e)
 {
     const bool wants_cause = use == STEPS_WITH_CAUSE;
-    const struct conclusion_run judged = {run->store, run->process, run->count, NULL};
     *v = (struct step_view){run, .names = {NULL, run->process, run->count}};
-    if (wants_cause && may_begin_with_cause(&judged))
-        cause_read(v, &judged);
+    if (wants_cause && may_begin_with_cause(run->run))
+        cause_read(v, run->run);
     if (v->conclusion)
         return true;
 
     const struct raft_reading reading = {run->store, run->process, run->count, .skip_rules = !wants_cause};
     struct raft_model *m = raft_read(&reading, e);
-    if (m && needs_probes(m, &judged)) {
+    if (m && needs_probes(m, run->run)) {
         raft_model_destroy(m);
         m = run_view_probe(run, e) ? raft_read(&reading, e) : NULL;
     }
@@ -67,7 +66,7 @@ bool step_view_open(struct step_view *v, const struct run_view *run, enum step_v
     if (m && use == STEPS_AS_DATA)
         short_names_use_former(&m->short_names);
     if (m && wants_cause && m->breaks)
-        cause_read(v, &judged);
+        cause_read(v, run->run);
     return v->names.model != NULL;
 }
 

@@ -22,7 +22,7 @@
 static char scratch[PATH_MAX];
 static struct maker stream[2];
 static struct store *store;
-static struct store_process *process;
+static const struct store_process *process;
 static size_t processes;
 static struct run_nodes nodes;
 
@@ -87,7 +87,6 @@ static int remove_run(void **state)
 {
     (void)state;
     run_nodes_fini(&nodes);
-    store_processes_free(process, processes);
     store_close(store);
     scratch_leave(scratch);
     return 0;

@@ -19,7 +19,7 @@ static void stage_open(struct stage *s, int trace)
     static const struct why_answer why;
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/traces/T%02d.drd", DRD_SOURCE_DIR, trace);
-    judged_open(&s->run, path, STORE_READ, CONCLUSION_ACCOUNT);
+    judged_open(&s->run, path, STORE_READ);
     s->view = (struct run_view){.store = s->run.store, .process = s->run.process, .count = s->run.processes};
     pins_init(&s->pins, &s->run.conclusion.verdict, s->run.store, &screen, &why);
     assert_true(scene_init(&s->scene, &s->view, &s->pins, NULL, SCENE_DRAWN, &(struct drd_error){0}));

@@ -37,7 +37,7 @@ static void stage_open(struct stage *s, const char *name)
     scratch_enter(s->directory, sizeof s->directory);
     snprintf(path, sizeof path, "%s/traces/%s.drd", DRD_SOURCE_DIR, name);
     copy(path, "x.drd");
-    judged_open(&s->run, "x.drd", STORE_WRITE, CONCLUSION_INPUTS);
+    judged_open(&s->run, "x.drd", STORE_WRITE);
     assert_true(protocol_index(s->run.store, NULL, NULL, &e));
     s->subject = (struct prove_subject){.store = s->run.store, .process = s->run.process, .processes = s->run.processes,
                                         .begin = store_processes_begin(s->run.process, s->run.processes),

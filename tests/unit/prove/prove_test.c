@@ -225,7 +225,7 @@ static void a_run_keeps_it(void **state)
     verdict_proof(&v, again);
     assert_int_equal(v.cause.certainty, CERTAINTY_PROVED);
     assert_true(sentence_is_empty(&v.cause.settle));
-    verdict_fini(&v);
+    verdict_proof(&v, NULL);
     cause_break.at.sequence++; /* another event is the cause now: nothing is known of that */
     assert_null(proof_read(s, &v));
     cause_break.at.sequence--;

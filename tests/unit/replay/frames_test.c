@@ -111,7 +111,7 @@ static void lines_of_noise(void **state)
 }
 
 /* A run of one process with three events, whose program is nowhere. */
-static struct store *make_run(const char *path, struct store_process **process, size_t *count)
+static struct store *make_run(const char *path, const struct store_process **process, size_t *count)
 {
     static struct maker stream;
     struct drd_error e = { 0 };
@@ -124,12 +124,6 @@ static struct store *make_run(const char *path, struct store_process **process, 
     assert_non_null(s);
     assert_true(store_processes(s, process, count, &e));
     return s;
-}
-
-static void run_close(struct store *s, struct store_process *process, size_t count)
-{
-    store_processes_free(process, count);
-    store_close(s);
 }
 
 static void change(const char *path, const char *sql)
@@ -146,7 +140,7 @@ static void what_is_kept_is_given(void **state)
     (void)state;
     struct replay_frame frame[FRAMES_MAX];
     struct drd_error e = { 0 };
-    struct store_process *process;
+    const struct store_process *process;
     size_t count, found;
     char note[256];
     struct store *s = make_run("kept.drd", &process, &count);
@@ -173,7 +167,7 @@ static void what_is_kept_is_given(void **state)
     assert_int_equal(found, 0);
     assert_false(replay_frames(s, process, count, process[0].number, 3, frame, FRAMES_MAX, &found, note, &e));
     assert_false(replay_frames(s, process, count, 77, 0, frame, FRAMES_MAX, &found, note, &e));
-    run_close(s, process, count);
+    store_close(s);
 }
 
 /* Event by event, what it leads to. */
@@ -224,18 +218,18 @@ static void hostile_tables(void **state)
     for (size_t i = 0; i < sizeof made / sizeof *made; i++) {
         struct replay_frame frame[FRAMES_MAX];
         struct drd_error e = { 0 };
-        struct store_process *process;
+        const struct store_process *process;
         size_t count, found;
         char note[256], path[32];
         snprintf(path, sizeof path, "hostile%zu.drd", i);
         struct store *s = make_run(path, &process, &count);
-        run_close(s, process, count);
+        store_close(s);
         change(path, made[i]);
         s = store_open(path, STORE_READ, &e);
         assert_true(store_processes(s, &process, &count, &e));
         replay_frames(s, process, count, process[0].number, 2, frame, FRAMES_MAX, &found, note, &e);
         assert_int_equal(found, i == 1 ? FRAMES_MAX : 0);
-        run_close(s, process, count);
+        store_close(s);
     }
 }
 

@@ -121,7 +121,7 @@ static struct outcome replay_two(const char *first, const char *second, const bo
     assert_non_null(s);
     put_process(s, 1, first);
     put_process(s, 2, second);
-    assert_true(store_processes(s, &process, &count, &out.error));
+    assert_true(store_processes_load(s, &process, &count, &out.error));
     struct replay_options options = base;
     options.wanted = wanted;
     struct replay *r = replay_create(s, process, count, &options, &out.error);

@@ -43,7 +43,7 @@ static struct store_process *processes_read(bool has_survivors)
     assert_true(store_fact_set(s, "bad_access_3", "0", NULL));
     assert_true(store_fact_set(s, "bad_access_4", "4096 0 0 0 /data/wal", NULL));
     assert_true(!has_survivors || store_fact_set(s, SURVIVORS_FACT, "2 4 ", NULL));
-    assert_true(store_processes(s, &all, &count, NULL));
+    assert_true(store_processes_load(s, &all, &count, NULL));
     assert_int_equal(count, PROCESSES);
     store_close(s);
     scratch_leave(scratch);

@@ -127,7 +127,7 @@ static bool before_raft(const struct verdict *v, const struct raft_break *b, str
 /* A run as algorithm 3 saw it. */
 struct before {
     const struct conclusion *c;
-    const struct conclusion_run *run;
+    const struct run *run;
     struct verdict_fingerprint *out;
 };
 
@@ -173,7 +173,7 @@ static bool name_hang(struct before *b)
 }
 
 /* The recorded command itself and what it became. */
-static const struct store_process *command_of(const struct conclusion_run *run)
+static const struct store_process *command_of(const struct run *run)
 {
     const struct store_process *p = NULL;
     for (size_t i = 0; i < run->processes; i++) {
@@ -186,7 +186,7 @@ static const struct store_process *command_of(const struct conclusion_run *run)
 
 /* The program that failed last of those that the command ran and that are no nodes: a script fails by what it runs.
  * NULL: none. */
-static const struct store_process *helper_failed(const struct conclusion_run *run)
+static const struct store_process *helper_failed(const struct run *run)
 {
     const struct store_process *last = NULL;
     for (size_t i = 0; i < run->processes; i++) {
@@ -222,7 +222,7 @@ static void name_check(struct before *b)
     name_failure(b, fingerprint_before_rule(b->c->model, true), text, "CHECK");
 }
 
-bool fingerprint_before(const struct conclusion *c, const struct conclusion_run *run, struct verdict_fingerprint *out)
+bool fingerprint_before(const struct conclusion *c, const struct run *run, struct verdict_fingerprint *out)
 {
     struct before b = {.c = c, .run = run, .out = out};
     const struct raft_break *rule = fingerprint_before_rule(c->model, false);

@@ -60,7 +60,7 @@ void fingerprint_alias_kill_notice(name_fn name, struct subject n, struct conclu
 }
 
 /* Earlier releases took a node in a restart loop for a running one, and so gave the stall another class. */
-static void running_loop_alias_add(struct conclusion *c, const struct conclusion_run *run)
+static void running_loop_alias_add(struct conclusion *c, const struct run *run)
 {
     const struct incidents *all = conclusion_incidents(c, run);
     struct incidents seen = *all;
@@ -82,7 +82,7 @@ static void running_loop_alias_add(struct conclusion *c, const struct conclusion
     free(seen.item);
 }
 
-void fingerprint_alias_stall(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_alias_stall(struct conclusion *c, const struct run *run)
 {
     if (conclusion_is_red(c))
         fingerprint_check_by(c, run, fingerprint_old_rule);
@@ -99,7 +99,7 @@ void fingerprint_alias_stall(struct conclusion *c, const struct conclusion_run *
     }
 }
 
-void fingerprint_alias_violation(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_alias_violation(struct conclusion *c, const struct run *run)
 {
     struct verdict_fingerprint alias;
     if (fingerprint_raft_alias(&c->verdict, &alias))
@@ -115,7 +115,7 @@ void fingerprint_alias_violation(struct conclusion *c, const struct conclusion_r
     }
 }
 
-void fingerprint_alias_check(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_alias_check(struct conclusion *c, const struct run *run)
 {
     if (fingerprint_ungraded_rule(c->model, true) == cause_rule(c->model, true))
         return;
@@ -126,7 +126,7 @@ void fingerprint_alias_check(struct conclusion *c, const struct conclusion_run *
 }
 
 /* Earlier releases did not see what a store accepts and returns, nor a stall in which no time passes. */
-void fingerprint_alias_fewer_checks(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name)
+void fingerprint_alias_fewer_checks(struct conclusion *c, const struct run *run, fingerprint_namer *name)
 {
     struct raft_model model = *c->model;
     model.rule_break = NULL;
