@@ -40,6 +40,7 @@ struct search {
     bool is_timeout;                  /* one of these, or the error message names a timeout */
     bool is_explained;                /* A stall with another cause explains the failure. */
     bool wants_reporter, wants_nodes; /* to be inspected although nothing points to a hang */
+    bool is_shown;                    /* The waits are wanted for an explanation. */
     bool shows_stall;                 /* The first screen has the waits of all processes. */
     struct stall *stall;
     const struct store_process *stuck; /* The first screen shows where it waits; may be NULL. */
@@ -514,8 +515,8 @@ static bool hangs_add(struct search *s, struct hangs *all, struct drd_error *e)
     s->all = all;
     s->time = all->time;
     all->from = span.kind ? span.from : 0;
-    all->is_stall |=
-        s->is_timeout || c->moment.wait == MOMENT_WAIT_YES || span.kind >= SPAN_STILL || c->verdict.promise;
+    const bool has_waited = s->is_timeout || c->moment.wait == MOMENT_WAIT_YES || (s->is_shown && was_quiet(s));
+    all->is_stall |= has_waited || span.kind >= SPAN_STILL || c->verdict.promise;
     if (!hangs_collect(s, e))
         return false;
 
@@ -556,7 +557,8 @@ static void wants_choose(struct search *s, enum waits_scope scope)
     const bool has_other_cause = span.stall && !stall_may_be_deadlock(span.stall);
     const bool is_failed_test = s->item && *s->item->test && c->kind == CONCLUSION_CHECK;
     s->wants_reporter = is_hang(s);
-    if (scope >= WAITS_OF_NODES) {
+    s->is_shown = scope >= WAITS_OF_NODES;
+    if (s->is_shown) {
         s->shows_stall = span.kind >= SPAN_STILL && !has_other_cause;
         s->wants_reporter |= s->shows_stall;
         s->wants_nodes = s->shows_stall || (is_unexplained(s) && (is_hang(s) || !has_worked_to_end(s)));
@@ -569,8 +571,7 @@ static void wants_choose(struct search *s, enum waits_scope scope)
     }
     if (c->verdict.promise) {
         s->wants_reporter = false;
-        s->wants_nodes =
-            scope >= WAITS_OF_NODES && promise_wants_nodes(s, c->model->nodes && !span.kind, has_other_cause);
+        s->wants_nodes = s->is_shown && promise_wants_nodes(s, c->model->nodes && !span.kind, has_other_cause);
     }
 }
 
@@ -591,7 +592,6 @@ bool hangs_explain(struct conclusion *c, const struct run *run, enum waits_scope
         return true;
 
     struct hangs *all = v->hangs = v->hangs ?: hangs_create(&s, is_cut_off);
-    all->is_stall |= scope >= WAITS_OF_NODES && !s.is_timeout && was_quiet(&s);
     const bool was_incomplete = all->is_incomplete;
     if (!hangs_add(&s, all, e))
         return false;
