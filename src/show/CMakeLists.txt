@@ -4,7 +4,8 @@ sources_add(drd_cli cli/*.c views/*.c page/*.c
   COLD *)
 
 target_sources(drd PRIVATE cli/main.c cli/file_calls.c)
-set(WATCHED_CALLS open fopen opendir access stat lstat realpath mkdir mkdtemp fstat read pread write pwrite ftruncate)
+set(WATCHED_CALLS open fopen opendir access stat lstat realpath mkdir mkdtemp fstat read pread write pwrite ftruncate
+  mmap fork)
 list(TRANSFORM WATCHED_CALLS PREPEND -Wl,--wrap=)
 target_link_options(drd PRIVATE ${WATCHED_CALLS})
 target_link_options(drd PRIVATE -Wl,-z,now) # Each process that a search forks would bind the same functions again.

@@ -710,7 +710,8 @@ static void lives_store(struct cluster *c, struct store *s)
     }
     assert_true(store_commit(s, NULL));
     const char *file = happens(c, 15) ? PROBED_GUESSED "drd.probes" : "drd.probes";
-    assert_true(derived_replace(s, DERIVED_FACT, fact, facts, PROBED_FACT, file, NULL));
+    const struct derived_result result = {.records = {{DERIVED_FACT, fact, facts}}, .fact = {{PROBED_FACT, file}}};
+    assert_true(derived_store(s, &result, NULL));
     for (size_t i = 0; i < facts; i++)
         free((void *)(uintptr_t)fact[i].data);
     free(fact);

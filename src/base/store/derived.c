@@ -1,12 +1,14 @@
 #include "store/derived.h"
 
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "store/internal.h"
 #include "store/mask.h"
+#include "store/own_probes.h"
 #include "util/alloc.h"
-#include "util/io_error.h"
+#include "util/text.h"
 
 #define BLOCK (1u << 18)
 #define BLOCK_MOST (64u << 20) /* that a reader expands */
@@ -17,9 +19,12 @@ struct record_head {
     uint32_t channel, length;
 };
 
-#define TABLE                                                                                                          \
-    "derived(kind INTEGER NOT NULL, process INTEGER NOT NULL, block INTEGER NOT NULL, data BLOB NOT NULL,"             \
+#define RECORD_COLUMNS                                                                                                 \
+    "(kind INTEGER NOT NULL, process INTEGER NOT NULL, block INTEGER NOT NULL, data BLOB NOT NULL,"                    \
     " PRIMARY KEY(kind, process, block))"
+#define FACT_COLUMNS "(key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID"
+
+/* ---- writing ---- */
 
 static bool block_write(struct store *s, enum derived_kind kind, uint32_t process, size_t number, struct buffer *block,
                         struct drd_error *e)
@@ -45,21 +50,20 @@ static bool block_write(struct store *s, enum derived_kind kind, uint32_t proces
     return is_written;
 }
 
-static bool records_write(struct store *s, enum derived_kind kind, const struct derived_record *record, size_t count,
-                          struct drd_error *e)
+static bool records_write(struct store *s, const struct derived_records *all, struct drd_error *e)
 {
     struct buffer block = {0};
-    char *removal = xasprintf("DELETE FROM derived WHERE kind = %d", kind);
+    char *removal = xasprintf("DELETE FROM derived WHERE kind = %d", all->kind);
     bool is_written = store_execute(s, removal, e);
-    for (size_t i = 0; is_written && i < count; i++) {
-        const struct derived_record *r = &record[i];
+    for (size_t i = 0; is_written && i < all->count; i++) {
+        const struct derived_record *r = &all->record[i];
         const struct record_head head = {r->sequence, r->position, r->channel, (uint32_t)r->length};
         buffer_add(&block, &head, sizeof head);
         if (r->length)
             buffer_add(&block, r->data, r->length);
         mask_bytes(s, block.data + block.length - r->length, r->length);
-        if (block.length >= BLOCK || i + 1 == count || r[1].process != r->process)
-            is_written = block_write(s, kind, r->process, i, &block, e);
+        if (block.length >= BLOCK || i + 1 == all->count || r[1].process != r->process)
+            is_written = block_write(s, all->kind, r->process, i, &block, e);
     }
     free(removal);
     free(block.data);
@@ -74,59 +78,143 @@ static bool is_query_only(struct store *s)
     return is_set;
 }
 
-static bool has_table(struct store *s, const char *database)
+static bool has_table(struct store *s, const char *database, const char *name)
 {
-    return sqlite3_table_column_metadata(s->db, database, "derived", NULL, NULL, NULL, NULL, NULL, NULL) == SQLITE_OK;
+    return sqlite3_table_column_metadata(s->db, database, name, NULL, NULL, NULL, NULL, NULL, NULL) == SQLITE_OK;
 }
 
-/* SQLite looks for a table among the temporary ones first, so all readers get these copies. */
-static bool tables_shadow(struct store *s, struct drd_error *e)
+/* SQLite looks for a table among the temporary ones first, so all readers get a copy that is there. */
+static bool table_prepare(struct store *s, const char *database, const char *name, const char *columns,
+                          struct drd_error *e)
 {
-    static const char copies[] = "CREATE TEMP TABLE fact(key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;"
-                                 "INSERT OR IGNORE INTO temp.fact SELECT key, value FROM main.fact;"
-                                 "CREATE TEMP TABLE " TABLE;
-    return store_execute(s, copies, e) &&
-           (!has_table(s, "main") || store_execute(s, "INSERT INTO temp.derived SELECT * FROM main.derived", e));
+    if (has_table(s, database, name))
+        return true;
+    char *creation = xasprintf("CREATE TABLE %s.%s%s", database, name, columns);
+    char *copying = xasprintf("INSERT OR IGNORE INTO temp.%s SELECT * FROM main.%s", name, name);
+    const bool is_copy = has_table(s, "main", name);
+    const bool is_there = store_execute(s, creation, e) && (!is_copy || store_execute(s, copying, e));
+    free(creation);
+    free(copying);
+    return is_there;
 }
 
-struct replacement {
-    enum derived_kind kind;
-    const struct derived_record *record;
-    size_t count;
-    const char *key, *value;
-};
-
-/* `begin` starts the transaction, and makes sure that there is a table. */
-static bool replacement_write(struct store *s, const char *begin, const struct replacement *r, struct drd_error *e)
+static bool aids_write(struct store *s, const char *name, struct drd_error *e)
 {
-    const bool is_written = store_execute(s, begin, e) && records_write(s, r->kind, r->record, r->count, e) &&
-                            store_fact_set(s, r->key, r->value, e) && store_execute(s, "COMMIT", e);
-    if (!is_written)
-        store_execute(s, "ROLLBACK", NULL);
+    char *key = xasprintf(AIDS_FACT "%s", name);
+    char *aids = basis_aids_text(s->basis);
+    const bool is_written = (!*aids && !store_fact(s, key, NULL, 0)) || store_fact_set(s, key, aids, e);
+    free(aids);
+    free(key);
     return is_written;
 }
 
-bool derived_replace(struct store *s, enum derived_kind kind, const struct derived_record *record, size_t count,
-                     const char *key, const char *value, struct drd_error *e)
+static bool result_write(struct store *s, const char *database, const struct derived_result *r, struct drd_error *e)
 {
-    const struct replacement r = {kind, record, count, key, value};
-    const bool was_query_only = is_query_only(s);
-    store_execute(s, "PRAGMA query_only=0", NULL);
+    if (!r->is_private && !table_prepare(s, database, "fact", FACT_COLUMNS, e))
+        return false;
+    for (const struct derived_records *all = r->records; all < r->records + countof(r->records); all++) {
+        if (all->kind && !(table_prepare(s, database, "derived", RECORD_COLUMNS, e) && records_write(s, all, e)))
+            return false;
+    }
+    for (const struct derived_fact *f = r->fact; f < r->fact + countof(r->fact); f++) {
+        if (f->value && !store_fact_set(s, f->key, f->value, e))
+            return false;
+    }
+    if (r->table && !table_prepare(s, database, r->table, r->columns, e))
+        return false;
+    if (r->rows_write && !r->rows_write(s, database, r->context))
+        return store_failed(s, e);
+    return !r->name || aids_write(s, r->name, e);
+}
 
-    const bool is_shadowed = derived_is_temporary(s);
-    const bool may_store = !is_shadowed && !sqlite3_db_readonly(s->db, "main") && !io_error_is_pending();
-    bool is_written = may_store && replacement_write(s, "BEGIN IMMEDIATE; CREATE TABLE IF NOT EXISTS " TABLE, &r, NULL);
+/* A reader may be holding the file. Its transaction then gets a savepoint. */
+static bool transaction_run(struct store *s, const char *database, const struct derived_result *r, struct drd_error *e)
+{
+    const bool was_query_only = is_query_only(s);
+    const bool is_inner = !sqlite3_get_autocommit(s->db);
+    const bool needs_lock = !is_inner && text_is(database, "main");
+    store_execute(s, "PRAGMA query_only=0", NULL);
+    const bool is_written = store_execute(s, needs_lock ? "BEGIN IMMEDIATE" : "SAVEPOINT derived", e) &&
+                            result_write(s, database, r, e) &&
+                            store_execute(s, needs_lock ? "COMMIT" : "RELEASE derived", e);
     if (!is_written)
-        is_written = (is_shadowed || tables_shadow(s, e)) && replacement_write(s, "BEGIN", &r, e);
+        store_execute(s, is_inner ? "ROLLBACK TO derived; RELEASE derived" : "ROLLBACK", NULL);
     if (was_query_only)
         store_execute(s, "PRAGMA query_only=1", NULL);
     return is_written;
 }
 
+static bool may_write_file(struct store *s)
+{
+    return basis_is_complete(s->basis) && !sqlite3_db_readonly(s->db, "main") && !own_probes_is_trial(s);
+}
+
 bool derived_is_temporary(struct store *s)
 {
-    return has_table(s, "temp");
+    return s->is_on_trial || has_table(s, "temp", "fact") || !may_write_file(s);
 }
+
+bool derived_store(struct store *s, const struct derived_result *r, struct drd_error *e)
+{
+    if (!r->is_private && !derived_is_temporary(s) && transaction_run(s, "main", r, NULL))
+        return true;
+    return transaction_run(s, "temp", r, e);
+}
+
+bool derived_fact_store(struct store *s, const char *key, const char *value)
+{
+    return derived_store(s, &(struct derived_result){.fact = {{key, value}}}, NULL);
+}
+
+char *derived_aids(struct store *s, const char *name)
+{
+    char *key = xasprintf(AIDS_FACT "%s", name);
+    char *aids = store_fact_text(s, key);
+    free(key);
+    return aids;
+}
+
+void derived_trial_begin(struct store *s)
+{
+    s->is_on_trial |= !derived_is_temporary(s);
+}
+
+static bool copies_write(struct store *s, const char *, const void *)
+{
+    return store_execute(
+        s,
+        "REPLACE INTO main.fact SELECT * FROM temp.fact; DROP TABLE temp.fact; DELETE FROM main.derived;"
+        "INSERT INTO main.derived SELECT * FROM temp.derived; DROP TABLE temp.derived",
+        NULL);
+}
+
+void derived_trial_accept(struct store *s)
+{
+    if (s->is_on_trial && may_write_file(s) && has_table(s, "temp", "derived"))
+        transaction_run(s, "main", &(struct derived_result){.rows_write = copies_write}, NULL);
+    s->is_on_trial = false;
+}
+
+struct json_writer *derived_json_begin(struct derived_json *d, const char *head)
+{
+    jw_init(&d->writer, xopen_memstream(&d->text, &d->length));
+    fputs(head, d->writer.out);
+    return &d->writer;
+}
+
+char *derived_json_end(struct derived_json *d)
+{
+    fclose(d->writer.out);
+    return d->text;
+}
+
+void derived_json_store(struct derived_json *d, struct store *s, const char *key)
+{
+    derived_store(s, &(struct derived_result){key, .fact = {{key, derived_json_end(d)}}}, NULL);
+    free(d->text);
+}
+
+/* ---- reading ---- */
 
 void derived_hide(struct store *s, bool is_hidden)
 {
@@ -140,10 +228,8 @@ bool derived_is_hidden(const struct store *s)
 
 bool derived_any(struct store *s)
 {
-    return !s->hides_derived && has_table(s, NULL);
+    return !s->hides_derived && has_table(s, NULL, "derived");
 }
-
-/* ---- reading ---- */
 
 struct lane {
     int64_t block; /* the one that is loaded */

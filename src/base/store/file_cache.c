@@ -17,7 +17,7 @@
 #include "store/internal.h"
 #include "store/objects.h"
 #include "trace/slow.h"
-#include "util/consulted.h"
+#include "util/basis.h"
 #include "util/file.h"
 #include "util/memo.h"
 
@@ -95,7 +95,7 @@ int file_cache_open(const char *key)
     if (!is_key(key) || !file_cache_path("/files", false, directory) ||
         snprintf(path, sizeof path, "%s/%s", directory, key) >= PATH_MAX)
         return -1;
-    consulted_file(path);
+    basis_file(path);
     return open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 }
 

@@ -8,6 +8,7 @@
 #include "store/columns.h"
 #include "store/page.h"
 #include "store/store.h"
+#include "util/basis.h"
 #include "util/buffer.h"
 #include "util/map.h"
 
@@ -16,6 +17,8 @@
 #define PAYLOAD_MAX UINT32_MAX      /* bytes of a payload: no bin of msgpack is longer */
 #define PAYLOAD_PART (512u << 20)   /* a longer one stands in parts: SQLite takes no value of more than 1,000,000,000 bytes */
 #define PAYLOAD_REF 24          /* bytes of an ext TRACE_EXT_PAYLOAD: key and length */
+
+#define AIDS_FACT "aids:" /* and the name of a derived result */
 
 /* The prepared statements. Their SQL stands in store.c. */
 enum statement {
@@ -58,7 +61,8 @@ struct store {
     bool knows_hosts;
     struct map ends;                    /* connection_ends.c: a set, by connection_end_key */
     bool knows_ends, has_all_ends;
-    bool hides_derived;                 /* derived.c */
+    bool hides_derived, is_on_trial;    /* derived.c */
+    struct basis basis;                 /* of the results that are added: it begins when the store is opened */
     uint64_t held_since;                /* store_hold, ns; 0: it is not held */
     struct page_list pages;             /* live.c */
     struct loaded_run *loaded;          /* run.c: the latest; NULL: none yet */

@@ -98,6 +98,18 @@ static void stored_read(struct store *s, struct own_probes *out)
         store_fact(s, "probes", out->name, sizeof out->name);
 }
 
+bool own_probes_is_trial(struct store *s)
+{
+    struct own_probes carried = {};
+    if (!own_probes_is_chosen() || own_probes_is_watched(chosen.text))
+        return false;
+    store_fact(s, OWN_PROBES_NAME_FACT, carried.name, sizeof carried.name);
+    carried.text = store_fact_text(s, OWN_PROBES_FACT);
+    const bool is_carried = text_is(carried.name, chosen.name) && text_is(carried.text, chosen.text);
+    free(carried.text);
+    return !is_carried;
+}
+
 static void run_or_project_find(struct store *s, struct own_probes *out)
 {
     if (s)

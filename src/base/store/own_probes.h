@@ -22,6 +22,8 @@ struct own_probes {
 /* This process then uses the file for all runs that it makes or judges. */
 bool own_probes_choose(const char *path, struct drd_error *e);
 bool own_probes_is_chosen(void);
+/* The run does not carry the chosen file, so what that file finds must not stay in the run. */
+bool own_probes_is_trial(struct store *s);
 /* False: the project has a file that cannot be read. The functions below would take that for no file. */
 bool own_probes_check_project(struct drd_error *e);
 /* Chooses the file that a run carries, unless one was chosen. For commands that make runs from a run. */

@@ -121,6 +121,7 @@ static struct store *store_allocate(const char *path, struct drd_error *e)
         return error_set(e, DRD_EXIT_FATAL, "out of memory"), NULL;
     }
     s->lock_fd = -1;
+    s->basis = basis_now();
     return s;
 }
 

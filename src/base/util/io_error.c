@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/basis.h"
 #include "util/temporary.h"
 #include "util/text.h"
 
@@ -17,6 +18,7 @@ void io_error_note(const char *verb, const char *path)
 {
     const int number = errno;
     int expected = NO_ERROR;
+    basis_lack();
     if (!atomic_compare_exchange_strong(&state, &expected, BEING_WRITTEN))
         return;
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "util/consulted.h"
+#include "util/basis.h"
 #include "util/text.h"
 
 #define PIECE 16384
@@ -19,7 +19,7 @@ static const char *name_of(const char *path)
 bool textfile_load(const char *path, size_t most, struct buffer *out, enum drd_exit code, struct drd_error *e)
 {
 #if __STDC_HOSTED__ /* This file is also a part of the code inside a replayed process. */
-    consulted_file(path);
+    basis_file(path);
 #endif
     FILE *in = text_is(path, "-") ? stdin : fopen(path, "re");
     if (!in)

@@ -364,8 +364,6 @@ static void judge(struct judged *j, const struct run *run, bool where)
     j->item = c->item;
     out->exit_status = c->exit_status;
     out->red = conclusion_is_red(c) && (!c->verdict.has_inside_faults || c->verdict.promise);
-    out->is_provisional = verdict_gap(&c->verdict, GAP_ANSWER_CUT_SHORT) || (c->verdict.hangs && c->verdict.hangs->is_incomplete);
-    out->is_provisional |= c->probe_error.exit_code != 0;
     out->is_familiar = c->is_familiar;
     out->is_possible = verdict_doubts(&c->verdict);
     out->has_others = c->verdict.others;
@@ -396,7 +394,7 @@ static void judge(struct judged *j, const struct run *run, bool where)
     tell_proof(j);
     if (where && !io_error_is_pending()) {
         locate(j);
-        out->is_provisional |= !io_error_check(NULL); /* The place is only a hint. */
+        io_error_check(NULL); /* The place is only a hint. */
     }
     tell_shown(j);
 }
@@ -658,6 +656,7 @@ static size_t judge_store(const char *path, struct store *store, bool where, con
     struct drd_error e = { 0 };
     struct stat st;
     struct conclusion conclusion;
+    const struct basis basis = basis_now();
     struct judged j = {run_of(store, &e), &conclusion, .out = out, .watcher = watcher};
     memset(out, 0, sizeof *out);
     out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
@@ -685,6 +684,7 @@ static size_t judge_store(const char *path, struct store *store, bool where, con
             question_answer(&j, run, &first);
         conclusion_fini(&conclusion);
     }
+    out->is_complete = basis_is_complete(basis);
     if (!good || io_error_is_pending()) {
         unreadable(out, path, &e);
         count = 1;

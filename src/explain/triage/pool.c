@@ -1,16 +1,15 @@
 /* Many runs at a time, each judged by a process of its own: whatever a run does to DRD, the others are judged. */
-#include "store/live.h"
 #include "triage/triage.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <time.h>
 
 #include "guess/series.h"
+#include "store/result_cache.h"
 #include "store/store.h"
 #include "util/alloc.h"
-#include "util/consulted.h"
+#include "util/basis.h"
 #include "util/large_pages.h"
 #include "util/temporary.h"
 #include "util/text.h"
@@ -34,42 +33,21 @@ struct pool {
     bool locate;
 };
 
-/* How many of these cached results triage may use. */
-static size_t complete_count(const struct triage_result *result, size_t count)
-{
-    return count && result->is_brief ? 0 : count;
-}
-
-/* The results that the cache has for its content. `key` gets that, where it can be read. */
-static size_t cached(const struct pool *p, const char *path, struct store *s, struct triage_key *key, struct triage_result *out)
-{
-    const bool has_key = triage_key_store(key, s);
-    triage_key_fast(key, path);
-    return has_key && !p->locate ? complete_count(out, triage_cache_find(p->cache, key, out, TRIAGE_FAILURES)) : 0;
-}
-
 static void work(void *context, int place, void *result)
 {
     const struct pool *p = context;
     const char *path = p->run[place]->path;
     struct judged *judged = result;
-    struct triage_key key = {0};
+    [[gnu::cleanup(basis_end)]] const struct basis basis = basis_begin();
     large_pages_use();
-    consulted_begin();
     struct store *s = triage_open(path, judged->result);
-    judged->count = s && p->cache && !live_is_copied(path) ? cached(p, path, s, &key, judged->result) : 0;
+    judged->count = s && !p->locate ? triage_cache_get(p->cache, s, judged->result) : 0; /* An earlier run may be a copy. */
     judged->cached = judged->count > 0;
     if (!judged->cached)
         judged->count = s ? triage_judge_each(path, s, p->locate, judged->result) : 1;
-
-    /* Judging stores probed facts and stacks in the run, so both keys are read again. */
-    const bool is_new = !judged->cached && *judged->result->word && *key.content && triage_key_store(&key, s);
+    if (s && !judged->cached)
+        triage_cache_put(p->cache, s, basis, judged->result, judged->count);
     store_close(s);
-    if (is_new) {
-        triage_key_fast(&key, path);
-        triage_cache_put(p->cache, &key, judged->result, judged->count);
-    }
-    consulted_end();
     judged->done = true;
 }
 
@@ -153,11 +131,11 @@ bool triage_judge_all(struct triage *t, unsigned jobs, const char *cache, triage
                       struct drd_error *e)
 {
     struct pool p = {.cache = cache, .item = xcalloc(t->runs, sizeof *p.item)};
-    struct triage_key key;
     struct triage_result *result = xcalloc(TRIAGE_FAILURES, sizeof *result);
     for (size_t i = 0; i < t->runs; i++) {
-        triage_key_fast(&key, t->run[i].path);
-        const size_t count = cache ? complete_count(result, triage_cache_get(cache, &key, result, TRIAGE_FAILURES)) : 0;
+        struct store *s = cache ? store_open(t->run[i].path, STORE_READ, &(struct drd_error){}) : NULL;
+        const size_t count = s ? triage_cache_get(cache, s, result) : 0;
+        store_close(s);
         t->run[i].cached = count > 0;
         if (count)
             triage_run_set(&t->run[i], result, count);
@@ -168,8 +146,6 @@ bool triage_judge_all(struct triage *t, unsigned jobs, const char *cache, triage
     guess_series_begin(temporary_directory());
     bool good = run_pool(&p, jobs, progress, context, e);
     guess_series_end();
-    if (cache && p.items) /* it may have grown */
-        triage_cache_prune(cache, time(NULL), TRIAGE_CACHE_NAMES);
     free(p.item);
     return good;
 }
@@ -191,10 +167,10 @@ void triage_judge_apart(const char *path, struct triage_result *out)
 
 void triage_cache_fill(char **path, size_t paths)
 {
-    char cache[PATH_MAX];
+    const char *cache = result_cache_directory();
     struct triage t = {0};
     struct drd_error ignored = {0};
-    if (triage_cache_default(cache) && triage_collect(&t, path, paths, &ignored))
+    if (cache && triage_collect(&t, path, paths, &ignored))
         triage_judge_all(&t, 1, cache, NULL, NULL, &ignored);
     triage_fini(&t);
 }

@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #include "conclude/purpose.h"
+#include "util/basis.h"
 #include "util/error.h"
 #include "util/rates.h"
 #include "verdict/seen.h"
@@ -94,7 +95,7 @@ struct triage_result {
     bool judged;                          /* the verdict is not "unknown" */
     bool is_autopsy;                      /* it was made from data directories, and cannot be replayed */
     bool idle;                            /* it is, but only because nothing was committed that could be compared */
-    bool is_provisional;                  /* a replay was cut short, so the cache does not keep it */
+    bool is_complete;                     /* as its basis was, in the process that judged the run (util/basis.h) */
     bool is_overcharged;                  /* most of its simulated time was charged for work: SIMULATE_CHARGED_FACT */
     bool is_possible;                     /* the violation, or else the broken rule, was not seen */
     bool is_deadlock;                     /* a deadlock names the failure */
@@ -108,7 +109,6 @@ struct triage_result {
     bool is_data_race;                    /* the race detector reported the failure */
     bool is_cut_off;                      /* the test did not end; not known if `is_familiar` */
     bool is_familiar;                     /* it was not replayed for its moment and waits, and may lack aliases */
-    bool is_brief;                        /* a search found it with its own options and shortcuts; only drd ls uses it */
     bool is_by_source;                    /* its fingerprint depends on the text of its check */
     bool is_other;                        /* it is not the run's first result */
     bool has_others;                      /* the run has further failures */
@@ -269,33 +269,15 @@ struct worker_end;
 void triage_result_died(struct triage_result *out, const struct worker_end *end);
 /* Leaves the verdicts of these runs in the default cache, for drd ls. A failure only costs the verdict. */
 void triage_cache_fill(char **path, size_t paths);
-/* The same for runs that a search has judged. It stores each run's result as a brief one, and checks nothing. */
-void triage_cache_put_brief(char **path, const struct triage_result *result, size_t paths);
 /* The smallest run of each group once more, to say where in the program it was. */
 bool triage_locate(struct triage *t, unsigned jobs, const char *cache, struct drd_error *e);
 
-/* cache.c. A key names the content of a run and this very build of drd. */
-struct triage_key {
-    char fast[64];    /* by path, size and time of change */
-    char content[64]; /* by the streams */
-};
-void triage_key_fast(struct triage_key *key, const char *path);
-bool triage_key_store(struct triage_key *key, struct store *s); /* the content, by the run's table of chunks */
-/* These read `room` results at most, by the fast key or by the content. They return how many; 0: the run is not known. */
-size_t triage_cache_get(const char *cache, const struct triage_key *key, struct triage_result *out, size_t room);
-size_t triage_cache_find(const char *cache, const struct triage_key *key, struct triage_result *out, size_t room);
-/* Needs a list of consulted files (util/consulted.h): the entry is valid while they stay the same. */
-void triage_cache_put(const char *cache, const struct triage_key *key, const struct triage_result *result, size_t count);
-/* prune.c: delete what was not of use for TRIAGE_CACHE_DAYS before `now` (seconds since the epoch), and of more than `most`
- * names the least used. A run has two. */
-void triage_cache_prune(const char *cache, int64_t now, size_t most);
-#define TRIAGE_CACHE_DAYS 30
-#define TRIAGE_CACHE_NAMES 20000 /* 80 MB at most */
-/* "$XDG_CACHE_HOME/drd/triage", "~/.cache/drd/triage"; false: neither is set. */
-bool triage_cache_default(char out[PATH_MAX]);
-/* The answer to a question about the run at this path, in the default cache. The caller frees it. NULL: there is none. */
-char *triage_cache_get_text(const char *run, const char *question);
-void triage_cache_put_text(const char *run, const char *question, const char *text);
+/* cache.c. `cache` is a directory for store/result_cache.h, or NULL. */
+size_t triage_cache_get(const char *cache, struct store *run, struct triage_result out[TRIAGE_FAILURES]); /* how many */
+void triage_cache_put(const char *cache, struct store *run, struct basis basis, const struct triage_result *result, size_t count);
+/* For drd ls: the run's first result, which may be that of the search that made the run. */
+bool triage_cache_get_brief(const char *cache, struct store *run, struct triage_result *out);
+void triage_cache_put_brief(const char *path, const struct triage_result *result);
 
 /* markdown.c: explains the smallest run of the first new groups, for triage_markdown. That replays them. */
 void triage_screens_read(struct triage *t);

@@ -4,7 +4,9 @@
 #include <stdlib.h>
 
 #include "crash/last_output.h"
+#include "replay/improve.h"
 #include "replay/stack.h"
+#include "source/files.h"
 #include "source/statement.h"
 #include "store/derived.h"
 #include "util/alloc.h"
@@ -47,35 +49,36 @@ bool crash_site_load(struct crash_site *out, struct store *s, uint32_t process)
     return is_stored;
 }
 
+bool crash_site_is_due(struct store *s, uint32_t process)
+{
+    char key[KEY_SIZE];
+    struct crash_site stored;
+    return !crash_site_load(&stored, s, process) || result_can_improve(s, key_of(process, key), source_aid_is_here);
+}
+
 static void site_store(const struct crash_site *site, struct store *s, uint32_t process)
 {
-    char *text = NULL;
-    size_t size;
-    struct json_writer j;
-    FILE *out = xopen_memstream(&text, &size);
-    jw_init(&j, out);
-    jw_object(&j);
-    jw_put_uint(&j, "version", VERSION);
-    jw_put_bool(&j, "found", site->process);
-    jw_put_uint(&j, "event", site->event);
-    jw_put_string(&j, "function", site->place.function);
-    jw_put_string(&j, "file", site->place.file);
-    jw_put_uint(&j, "line", site->place.line);
-    jw_put_string(&j, "object", site->place.object);
-    jw_put_uint(&j, "offset", site->place.offset);
-    jw_put_bool(&j, "fault", site->is_fault);
-    jw_put_bool(&j, "assertion", site->is_assertion);
-    jw_put_string(&j, "message", site->message);
-    jw_put_uint(&j, "message_event", site->message_event);
-    jw_put_string(&j, "identity", site->identity);
-    jw_put_uint(&j, "statement", site->statement.text);
-    jw_put_uint(&j, "shape", site->statement.shape);
-    jw_end(&j);
-    fclose(out);
-
+    struct derived_json json;
+    struct json_writer *j = derived_json_begin(&json, "");
+    jw_object(j);
+    jw_put_uint(j, "version", VERSION);
+    jw_put_bool(j, "found", site->process);
+    jw_put_uint(j, "event", site->event);
+    jw_put_string(j, "function", site->place.function);
+    jw_put_string(j, "file", site->place.file);
+    jw_put_uint(j, "line", site->place.line);
+    jw_put_string(j, "object", site->place.object);
+    jw_put_uint(j, "offset", site->place.offset);
+    jw_put_bool(j, "fault", site->is_fault);
+    jw_put_bool(j, "assertion", site->is_assertion);
+    jw_put_string(j, "message", site->message);
+    jw_put_uint(j, "message_event", site->message_event);
+    jw_put_string(j, "identity", site->identity);
+    jw_put_uint(j, "statement", site->statement.text);
+    jw_put_uint(j, "shape", site->statement.shape);
+    jw_end(j);
     char key[KEY_SIZE];
-    derived_replace(s, DERIVED_NONE, NULL, 0, key_of(process, key), text, NULL);
-    free(text);
+    derived_json_store(&json, s, key_of(process, key));
 }
 
 struct seeking {
@@ -99,11 +102,12 @@ bool crash_site_seek(struct store *s, const struct store_process *process, size_
     struct seeking k = {.status = status};
     last_output_read(&k.output, s, p, status);
     /* A replay that fails here may succeed on another machine, so the run stores no failure. */
-    if (replay_frames_visit(s, process, processes, p->number, k.output.event, stack_see, &k)) {
+    const bool is_seen = replay_frames_visit(s, process, processes, p->number, k.output.event, stack_see, &k);
+    if (is_seen) {
         if (!k.is_stack_full)
             k.site.statement = statement_read(s, p, &k.site.place);
         site_store(&k.site, s, p->number);
     }
     last_output_fini(&k.output);
-    return crash_site_load(&k.site, s, p->number) && k.site.process;
+    return is_seen && k.site.process && !crash_site_is_due(s, p->number);
 }

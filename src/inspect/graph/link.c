@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "util/basis.h"
 #include "util/installed.h"
 
 #define LIBRARIES "drd_machine.libraries"
@@ -53,7 +54,7 @@ static int word_await(const struct machine_link *m)
     return TEMP_FAILURE_RETRY(read(m->socket, &word, 1)) == 1 ? word : -1;
 }
 
-bool machine_open(struct machine_link *m, struct drd_error *e)
+static bool machine_start(struct machine_link *m, struct drd_error *e)
 {
     char program[PATH_MAX];
     m->socket = -1;
@@ -68,6 +69,14 @@ bool machine_open(struct machine_link *m, struct drd_error *e)
         close(memory);
     return has_started && (word_await(m) == WIRE_DONE ||
                            error_set(e, DRD_EXIT_CANNOT, "%s could not start or confine itself", program));
+}
+
+bool machine_open(struct machine_link *m, struct drd_error *e)
+{
+    if (machine_start(m, e))
+        return true;
+    basis_lack();
+    return false;
 }
 
 void machine_fetch(struct machine_link *m)
@@ -102,6 +111,7 @@ bool machine_order(struct machine_link *m, enum wire_word order, struct drd_erro
         else
             break;
     }
+    basis_lack();
     return error_set(e, DRD_EXIT_CANNOT, "drd_machine stopped answering; it may have run out of memory");
 }
 

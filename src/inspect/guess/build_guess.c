@@ -1,21 +1,18 @@
 #include "guess/build_guess.h"
 
-#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "probe/file.h"
 #include "replay/mapped.h"
 #include "store/file_cache.h"
 #include "store/own_probes.h"
+#include "store/result_cache.h"
 #include "trace/slow.h"
-#include "util/alloc.h"
-#include "util/memo.h"
 #include "util/text.h"
-#include "util/textfile.h"
 
-#define SLOTS 256 /* files in the cache. A new build takes the place of an old one. */
-#define SEAL_SIZE sizeof "0123456789abcdef\n"
+#define QUESTION "guess"
 
 struct files {
     struct store *store;
@@ -67,9 +64,8 @@ static uint64_t command_key(struct store *s, const struct store_process *first)
 uint64_t build_guess_key(const struct probe_request *r)
 {
     struct files f = {.store = r->store};
-    struct stat drd;
     const struct store_process *first = store_process_find(r->process, r->processes, 1);
-    if (!first || slow_is_chosen(getenv(SLOW_VARIABLE), "guess") || stat("/proc/self/exe", &drd))
+    if (!first || slow_is_chosen(getenv(SLOW_VARIABLE), "guess"))
         return 0;
     for (const struct store_process *p = first; p < r->process + r->processes; p++)
         mapped_of_process(r->store, p, file_see, piece_see, &f);
@@ -77,35 +73,20 @@ uint64_t build_guess_key(const struct probe_request *r)
 
     const uint64_t command = command_key(r->store, first);
     const uint64_t part[] = {f.sum, command, r->is_implicit};
-    return f.has_unknown || !command ? 0 : memo_key(map_key(part, sizeof part), &drd);
+    return f.has_unknown || !command ? 0 : map_key(part, sizeof part);
 }
 
-/* To be freed; NULL: there is no cache. */
-static char *path_make(uint64_t key, bool creates)
+static struct result_key cache_key(uint64_t key, char directory[PATH_MAX])
 {
-    char directory[PATH_MAX];
-    return key && file_cache_path("/guesses", creates, directory) ? xasprintf("%s/%" PRIu64, directory, key % SLOTS)
-                                                                  : NULL;
-}
-
-/* The first line of a file. It rules out the guess for another build, and a file that is being written. */
-static void seal_make(uint64_t key, const char *text, char out[SEAL_SIZE])
-{
-    snprintf(out, SEAL_SIZE, "%016" PRIx64 "\n", map_pair_key(key, map_text_key(text)));
+    return (struct result_key){key && file_cache_path("/guesses", false, directory) ? directory : NULL, {key}};
 }
 
 char *build_guess_load(uint64_t key)
 {
-    char seal[SEAL_SIZE];
-    char *path = path_make(key, false);
-    char *stored = path ? textfile_read(path, DRD_EXIT_CANNOT, NULL) : NULL;
-    const char *newline = stored ? strchr(stored, '\n') : NULL;
-    if (newline)
-        seal_make(key, newline + 1, seal);
-    char *text = newline && text_starts(stored, seal) ? xstrdup(newline + 1) : NULL;
-    free(stored);
-    free(path);
-    return text;
+    char directory[PATH_MAX];
+    struct buffer text;
+    const struct result_key cached = cache_key(key, directory);
+    return result_cache_get(&cached, QUESTION, &text) ? (char *)text.data : NULL;
 }
 
 /* Only a guess for Go looks for applies. */
@@ -119,18 +100,12 @@ static bool has_all_fields(const struct probe_file *f)
     return !f->note && (!probe_file_is_for_go(f) || probe_file_has(f, WORD_delivers));
 }
 
-void build_guess_store(uint64_t key, const char *text)
+void build_guess_store(uint64_t key, struct basis basis, const char *text)
 {
-    char seal[SEAL_SIZE];
+    char directory[PATH_MAX];
+    const struct result_key cached = cache_key(key, directory);
     struct probe_file *f = key ? probe_file_parse(OWN_PROBES_GUESS, text, NULL) : NULL;
-    char *path = f && has_all_fields(f) ? path_make(key, true) : NULL;
+    if (f && has_all_fields(f))
+        result_cache_put(&cached, QUESTION, basis, text, strlen(text));
     probe_file_free(f);
-    if (!path)
-        return;
-
-    seal_make(key, text, seal);
-    char *sealed = xasprintf("%s%s", seal, text);
-    textfile_write(path, sealed);
-    free(sealed);
-    free(path);
 }

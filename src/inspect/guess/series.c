@@ -13,7 +13,7 @@
 #include "store/own_probes.h"
 #include "trace/slow.h"
 #include "util/alloc.h"
-#include "util/io_error.h"
+#include "util/basis.h"
 #include "util/map.h"
 #include "util/temporary.h"
 #include "util/text.h"
@@ -41,6 +41,7 @@ struct command {
     uint64_t key;
     int fd; /* -1: there is no series */
     struct record record;
+    struct basis basis;
 };
 
 void guess_series_begin(const char *parent)
@@ -71,12 +72,14 @@ static void command_open(struct command *c, const struct probe_request *r)
 {
     char path[FILE_PATH];
     char *words = store_fact_text(r->store, "command");
-    *c = (struct command){.key = map_text_key(words), .fd = -1};
+    *c = (struct command){.key = map_text_key(words), .fd = -1, .basis = basis_begin()};
     free(words);
     for (size_t i = 0; i < r->processes && i < 2; i++) /* Process 0, if there is one, holds only the faults. */
         c->key += r->process[i].number == 1 ? map_text_key(r->process[i].exe) : 0;
-    if (*directory)
-        c->fd = open(path_of(c, "record", 0, path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (!*directory)
+        return;
+    basis_exclude(directory);
+    c->fd = open(path_of(c, "record", 0, path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (c->fd >= 0 && (flock(c->fd, LOCK_EX) || pread(c->fd, &c->record, sizeof c->record, 0) != sizeof c->record))
         c->record = (struct record){0};
 }
@@ -84,9 +87,10 @@ static void command_open(struct command *c, const struct probe_request *r)
 static void command_close(struct command *c)
 {
     char path[FILE_PATH];
+    basis_end(&c->basis);
     if (c->fd < 0)
         return;
-    if (io_error_is_pending() || pwrite(c->fd, &c->record, sizeof c->record, 0) != sizeof c->record)
+    if (!basis_is_complete(c->basis) || pwrite(c->fd, &c->record, sizeof c->record, 0) != sizeof c->record)
         unlink(path_of(c, "record", 0, path));
     flock(c->fd, LOCK_UN); /* A replay that is still ending may have the descriptor too. */
     close(c->fd);
@@ -146,8 +150,11 @@ static struct series_guess guess_make(struct command *c, const struct probe_requ
     }
 
     char path[FILE_PATH];
-    if (g.text && c->fd >= 0 && textfile_write(path_of(c, "probes", 0, path), g.text))
+    char *aids = basis_aids_text(c->basis);
+    if (g.text && c->fd >= 0 && textfile_write(path_of(c, "aids", 0, path), aids) &&
+        textfile_write(path_of(c, "probes", 0, path), g.text))
         c->record.learned_from = g.runs;
+    free(aids);
     return g;
 }
 
@@ -155,6 +162,9 @@ static struct series_guess guess_borrow(const struct command *c)
 {
     char path[FILE_PATH];
     char *text = c->record.learned_from ? textfile_read(path_of(c, "probes", 0, path), DRD_EXIT_CANNOT, NULL) : NULL;
+    char *aids = text ? textfile_read(path_of(c, "aids", 0, path), DRD_EXIT_CANNOT, NULL) : NULL;
+    basis_aids_adopt(aids ?: "");
+    free(aids);
     return (struct series_guess){text, c->record.learned_from, .is_borrowed = true};
 }
 
@@ -210,7 +220,7 @@ static struct series_guess lone_guess_get(struct command *c, const struct probe_
     struct drd_error why = {0};
     g = guess_make(c, r, false, &why);
     if (g.text)
-        build_guess_store(build, g.text);
+        build_guess_store(build, c->basis, g.text);
     else
         *e = why;
     return g;
@@ -218,7 +228,7 @@ static struct series_guess lone_guess_get(struct command *c, const struct probe_
 
 struct series_guess guess_series_get(const struct probe_request *r, bool has_passed, struct drd_error *e)
 {
-    struct command c;
+    [[gnu::cleanup(command_close)]] struct command c;
     command_open(&c, r);
     if (c.fd < 0)
         return lone_guess_get(&c, r, has_passed, e);
@@ -235,7 +245,6 @@ struct series_guess guess_series_get(const struct probe_request *r, bool has_pas
     }
     if (g.text)
         lesson_add(&c, r);
-    command_close(&c);
     return g;
 }
 
@@ -249,7 +258,7 @@ struct series_guess guess_series_review(const struct probe_request *r, unsigned 
     /* If the file has changed, the accusation may be gone, and the next one must be reviewed too. */
     *is_reviewed |= !g.text || (old.text && text_is(old.text, g.text));
     if (c.fd < 0 && g.text)
-        build_guess_store(build_guess_key(r), g.text);
+        build_guess_store(build_guess_key(r), c.basis, g.text);
     free(old.text);
     command_close(&c);
     return g;

@@ -8,7 +8,6 @@
 
 #include "util/alloc.h"
 #include "util/text.h"
-#include "util/textfile.h"
 #include "values/expr.h"
 #include "values/resolve.h"
 
@@ -50,7 +49,7 @@ static void parameter_resolve(struct program *p, const struct pclntab_function *
 
     unsigned line;
     const char *file = pclntab_line(&p->go->table, f, f->entry, &line);
-    char *source = file ? textfile_read(file, DRD_EXIT_CANNOT, NULL) : NULL;
+    char *source = file ? go_source_text(file) : NULL;
     char *import = xasprintf("%.*s \"", (int)length, alias);
     char *path = source ? strstr(source, import) : NULL;
     if (path) {

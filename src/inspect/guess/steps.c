@@ -8,7 +8,6 @@
 #include "guess/calls.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "util/textfile.h"
 
 #define KINDS_MOST 16
 #define FILES_TRIED 32
@@ -96,7 +95,7 @@ static void kinds_find(struct program *p, struct step *s)
         size_t k = 0;
         while (file && k < files && !text_is(tried[k], file))
             k++;
-        char *text = file && k == files ? textfile_read(tried[files++] = file, DRD_EXIT_CANNOT, NULL) : NULL;
+        char *text = file && k == files ? go_source_text(tried[files++] = file) : NULL;
         constants_read(s, text, type + 1);
         free(text);
     }

@@ -13,10 +13,12 @@
 #include "protocol/facts.h"
 #include "protocol/probed.h"
 #include "protocol/source_join.h"
+#include "replay/improve.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "trace/slow.h"
 #include "util/alloc.h"
+#include "util/basis.h"
 #include "util/memo.h"
 #include "util/text.h"
 
@@ -104,8 +106,10 @@ static bool program_answer(const struct probe_request *r, const struct store_pro
     if (memo_get(key, &accepts, sizeof accepts))
         return accepts;
 
+    const struct basis basis = basis_now();
     accepts = program_accepts(r, longest_process(r, p), fn, context);
-    memo_put(key, &accepts, sizeof accepts);
+    if (basis_is_complete(basis))
+        memo_put(key, &accepts, sizeof accepts);
     return accepts;
 }
 
@@ -354,7 +358,7 @@ bool probe_is_stale(const struct probe_request *r)
         is_current |= text_is(stored, current);
     }
     probe_files_free(file);
-    return !is_current;
+    return !is_current || result_can_improve(s, PROBED_FACT, NULL);
 }
 
 struct finishing {
@@ -411,14 +415,6 @@ static const char *legend_of(const struct probe_file *f)
     return f->is_shipped && f->note ? f->note : "";
 }
 
-static bool notes_store(struct store *s, const char *fact, const struct buffer *notes, struct drd_error *e)
-{
-    char *text = xstrndup(notes->length ? (const char *)notes->data : "", notes->length);
-    const bool is_stored = derived_replace(s, DERIVED_NONE, NULL, 0, fact, text, e);
-    free(text);
-    return is_stored;
-}
-
 static bool facts_store(const struct probe_request *r, struct nodes *n, bool has_groups, struct drd_error *e)
 {
     struct derived_record *record = xcalloc(n->facts + r->processes + 1, sizeof *record);
@@ -448,17 +444,21 @@ static bool facts_store(const struct probe_request *r, struct nodes *n, bool has
     char *label = xasprintf("%s%s", n->applied->is_guessed ? PROBED_GUESSED : "", text_base_name(n->applied->name));
     char digest[DIGEST_SIZE];
     digest_write(n->applied, digest);
-    const char *legend = legend_of(n->applied);
-    const bool is_stored =
-        derived_replace(r->store, DERIVED_FACT, record, count, PROBED_FACT, label, e) &&
-        derived_replace(r->store, DERIVED_NONE, NULL, 0, OWN_PROBES_FACT, r->text ? r->text : "", e) &&
-        derived_replace(r->store, DERIVED_NONE, NULL, 0, OWN_PROBES_NAME_FACT, r->text ? text_base_name(r->name) : "",
-                        e) &&
-        derived_replace(r->store, DERIVED_NONE, NULL, 0, PROBE_LEGEND_FACT, legend, e) &&
-        notes_store(r->store, NOTES_FACT, &n->notes, e) && notes_store(r->store, UNWATCHED_FACT, &n->unwatched, e) &&
-        derived_replace(r->store, DERIVED_NONE, NULL, 0, WRITES_FACT, r->is_accused ? "sought" : "", e) &&
-        notes_store(r->store, GIVE_UPS_FACT, &n->give_ups, e) &&
-        derived_replace(r->store, DERIVED_NONE, NULL, 0, DIGEST_FACT, digest, e);
+    const struct derived_result result = {
+        .name = PROBED_FACT,
+        .records = {{DERIVED_FACT, record, count}},
+        .fact = {{PROBED_FACT, label},
+                 {OWN_PROBES_FACT, r->text ?: ""},
+                 {OWN_PROBES_NAME_FACT, r->text ? text_base_name(r->name) : ""},
+                 {PROBE_LEGEND_FACT, legend_of(n->applied)},
+                 {NOTES_FACT, buffer_text(&n->notes)},
+                 {UNWATCHED_FACT, buffer_text(&n->unwatched)},
+                 {WRITES_FACT, r->is_accused ? "sought" : ""},
+                 {GIVE_UPS_FACT, buffer_text(&n->give_ups)},
+                 {DIGEST_FACT, digest}},
+        .rows_write = origins_stored_drop,
+    };
+    const bool is_stored = derived_store(r->store, &result, e);
     free(label);
     free(record);
     free(f.out.data);
@@ -578,7 +578,6 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
         summary->nodes = nodes_count(&n);
         summary->facts = n.facts;
         summary->was_resident = n.was_resident;
-        origins_stored_drop(r->store);
         is_done = facts_store(r, &n, summary->clusters > 1, e);
     }
     if (is_done && n.origins)
@@ -613,7 +612,7 @@ bool probe_finds_test_writes(const struct probe_request *r)
     const bool is_read = is_sought && nodes_read(&n, r->is_accused, NULL);
     const bool has_writes = has_edits || (is_read && n.has_test_writes);
     if (is_read && !has_writes)
-        derived_replace(r->store, DERIVED_NONE, NULL, 0, WRITES_FACT, "sought", NULL);
+        derived_fact_store(r->store, WRITES_FACT, "sought");
     nodes_fini(&n);
     probe_files_free(file);
     free(mode);

@@ -3,9 +3,8 @@
 #include <sqlite3.h>
 #include <stdlib.h>
 
-#include "replay/stack.h"
+#include "store/derived.h"
 #include "util/alloc.h"
-#include "util/io_error.h"
 
 /* In each statement, %s is the database: "main" is the run's file, and "temp" is in memory. */
 #define TABLE "probe_origins"
@@ -88,32 +87,10 @@ bool origins_stored_read(struct store *s, struct origins_span *span)
 
 /* ---- writing ---- */
 
-static bool row_write(struct store *s, const char *database, const struct row *row)
+static bool row_write(struct store *s, const char *database, const void *row)
 {
     return execute(s, xasprintf(CREATE, database), NULL) && execute(s, xasprintf(DELETE_OUTDATED, database), row) &&
            execute(s, xasprintf(INSERT, database), row) && execute(s, xasprintf(DELETE_OLDEST, database), row);
-}
-
-/* Without a row, it drops the table. */
-static bool file_change(struct store *s, const void *row)
-{
-    return row ? row_write(s, "main", row) : execute(s, xasprintf(DROP, "main"), NULL);
-}
-
-/* A run that was opened for reading has query_only, which also protects the tables in memory. */
-static void memory_change(struct store *s, const struct row *row)
-{
-    sqlite3_stmt *st = prepare(s, xstrdup("PRAGMA query_only"), NULL);
-    const bool was_query_only = st && sqlite3_step(st) == SQLITE_ROW && sqlite3_column_int(st, 0);
-    sqlite3_finalize(st);
-
-    execute(s, xstrdup("PRAGMA query_only=0"), NULL);
-    if (row)
-        row_write(s, "temp", row);
-    else
-        execute(s, xasprintf(DROP, "temp"), NULL);
-    if (was_query_only)
-        execute(s, xstrdup("PRAGMA query_only=1"), NULL);
 }
 
 void origins_stored_write(struct store *s, const struct origins_span *span, bool may_persist)
@@ -122,22 +99,13 @@ void origins_stored_write(struct store *s, const struct origins_span *span, bool
     if (!origins_encode(span, &row.data))
         return;
 
-    memory_change(s, &row);
-    if (may_persist && !store_is_unfinished(s) && !io_error_is_pending())
-        kept_change(s, file_change, &row);
+    const bool is_private = !may_persist || store_is_unfinished(s);
+    derived_store(s, &(struct derived_result){.rows_write = row_write, .context = &row, .is_private = is_private},
+                  NULL);
     free(row.data.data);
 }
 
-static bool has_table(struct store *s, const char *database)
+bool origins_stored_drop(struct store *s, const char *database, const void *)
 {
-    sqlite3 *db = store_database(s);
-    return sqlite3_table_column_metadata(db, database, TABLE, NULL, NULL, NULL, NULL, NULL, NULL) == SQLITE_OK;
-}
-
-void origins_stored_drop(struct store *s)
-{
-    if (has_table(s, "temp"))
-        memory_change(s, NULL);
-    if (has_table(s, "main"))
-        kept_change(s, file_change, NULL);
+    return execute(s, xasprintf(DROP, "temp"), NULL) && execute(s, xasprintf(DROP, database), NULL);
 }

@@ -24,7 +24,8 @@ struct origins_span {
 bool origins_stored_read(struct store *s, struct origins_span *span);
 /* The span lasts until the store is closed. With `may_persist`, the run's file keeps it too, if that is writable. */
 void origins_stored_write(struct store *s, const struct origins_span *span, bool may_persist);
-void origins_stored_drop(struct store *s);
+/* The `rows_write` of the result that replaces the probed facts. */
+bool origins_stored_drop(struct store *s, const char *database, const void *unused);
 
 /* origins_encoding.c. The bytes have a checksum, which also covers the other members of the span. */
 bool origins_encode(const struct origins_span *span, struct buffer *out); /* False: the span is too large. */

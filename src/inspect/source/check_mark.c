@@ -297,6 +297,6 @@ void check_marks_store(const struct failure *f, struct store *s)
         marks_write(item, key_of(item, ""), out); /* for an alias, whose test may have another name */
     }
     fclose(out);
-    derived_replace(s, DERIVED_NONE, NULL, 0, FAILURE_MARKS_FACT, text, NULL);
+    derived_fact_store(s, FAILURE_MARKS_FACT, text);
     free(text);
 }

@@ -5,7 +5,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 
-#include "replay/stack.h"
+#include "store/derived.h"
 #include "util/alloc.h"
 #include "util/json_read.h"
 #include "util/map.h"
@@ -191,25 +191,22 @@ void excerpts_json(const struct excerpts *all, struct json_writer *j)
 /* Lines from a checkout are not stored: the run may be somebody else's, and go back there. */
 void excerpts_store(const struct excerpts *all, struct store *s)
 {
-    char *text = NULL;
-    size_t size;
     size_t written = 0;
-    struct json_writer j;
-    FILE *out = xopen_memstream(&text, &size);
-    jw_init(&j, out);
-    jw_array(&j);
+    struct derived_json json;
+    struct json_writer *j = derived_json_begin(&json, "");
+    jw_array(j);
     for (size_t i = 0; i < all->count; i++) {
         if (!all->item[i]->lines || all->item[i]->is_from_checkout)
             continue;
-        excerpt_write(&j, all->item[i], true);
+        excerpt_write(j, all->item[i], true);
         written++;
     }
-    jw_end(&j);
-    fclose(out);
+    jw_end(j);
+    char *text = derived_json_end(&json);
 
     char *stored = store_fact_text(s, EXCERPT_FACT);
     if (written && strcmp(stored, text) != 0)
-        kept_fact_set(s, EXCERPT_FACT, text);
+        derived_fact_store(s, EXCERPT_FACT, text);
     free(stored);
     free(text);
 }

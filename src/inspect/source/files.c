@@ -11,7 +11,7 @@
 #include "store/source_digests.h"
 #include "syntax/scan.h"
 #include "trace/record.h"
-#include "util/consulted.h"
+#include "util/basis.h"
 #include "util/file.h"
 #include "util/git.h"
 #include "util/text.h"
@@ -57,13 +57,13 @@ static bool is_source(const char *file)
 
 static bool is_file(const char *path)
 {
-    consulted_file(path);
+    basis_file(path);
     return file_is_regular(path);
 }
 
 static bool exists(const char *path)
 {
-    consulted_file(path);
+    basis_file(path);
     return !access(path, F_OK);
 }
 
@@ -249,7 +249,21 @@ static enum source_found inquire(struct inquiry *q, uint32_t process, const stru
 
 enum source_found source_find(struct store *s, uint32_t process, const struct replay_frame *place, char out[PATH_MAX])
 {
-    return inquire(&(struct inquiry){.store = s}, process, place, out);
+    char name[sizeof "4294967295 " + sizeof place->file];
+    const enum source_found found = inquire(&(struct inquiry){.store = s}, process, place, out);
+    snprintf(name, sizeof name, "%u %s", process, place->file);
+    if (source_is_native(place->file)) /* No stored result depends on other source files. */
+        basis_aid((struct aid){AID_SOURCE, found != SOURCE_MISSING, name});
+    return found;
+}
+
+bool source_aid_is_here(struct store *s, const char *name)
+{
+    char path[PATH_MAX];
+    char *file;
+    const uint32_t process = (uint32_t)strtoul(name, &file, 10);
+    const struct replay_frame place = replay_frame_at("", file + (*file == ' '), 0);
+    return source_find(s, process, &place, path) != SOURCE_MISSING;
 }
 
 /* If the commit's file is not the one that ran either, a checkout would not help. */

@@ -19,6 +19,8 @@ enum source_found {
 /* `process` is the one that ran the code, or 0. A run from elsewhere can name any path, so it gets only files of the
  * current project. */
 enum source_found source_find(struct store *s, uint32_t process, const struct replay_frame *place, char out[PATH_MAX]);
+/* Looks again for a file that source_find has noted: for result_can_improve. */
+bool source_aid_is_here(struct store *s, const char *name);
 
 /* If source_find refuses a file of the project, or cannot confirm it: one line that says why, and what to do. Else
  * false, and "". */

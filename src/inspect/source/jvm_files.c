@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "util/consulted.h"
+#include "util/basis.h"
 #include "util/file.h"
 #include "util/text.h"
 
@@ -36,7 +36,7 @@ static void folders_visit(struct lookup *l, const char *folder, unsigned depth,
 {
     if (!depth || l->folders++ >= FOLDERS_MOST)
         return;
-    consulted_folder(folder, "");
+    basis_folder(folder, "");
     DIR *all = opendir(folder);
     for (const struct dirent *entry; all && (entry = readdir(all));) {
         char path[PATH_MAX];
@@ -56,7 +56,7 @@ static void sources_visit(struct lookup *l, const char *folder, unsigned depth)
     folders_visit(l, folder, depth, sources_visit);
     if (depth || text_ends(folder, "/resources") || snprintf(path, sizeof path, "%s/%s", folder, l->file) >= PATH_MAX)
         return;
-    consulted_file(path);
+    basis_file(path);
     if (file_is_regular(path) && !l->found++)
         text_copy(path, l->out, PATH_MAX);
 }

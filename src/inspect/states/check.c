@@ -6,9 +6,11 @@
 #include <xxhash.h>
 
 #include "probe/apply.h"
+#include "replay/improve.h"
 #include "states/cursor.h"
 #include "store/derived.h"
 #include "util/alloc.h"
+#include "util/basis.h"
 #include "util/search.h"
 #include "util/text.h"
 
@@ -502,42 +504,39 @@ static struct states_report *report_load(const struct states_request *r, const c
 
 static void report_store(const struct states_report *report, struct store *s, const char *stamp)
 {
-    char *text = NULL;
-    size_t length;
-    struct json_writer j;
-    FILE *out = xopen_memstream(&text, &length);
-    fputs(stamp, out);
-    jw_init(&j, out);
-    jw_object(&j);
-    jw_put_bool(&j, "explained", report->is_explained);
-    states_report_json(report, &j);
-    jw_put_array(&j, "differences");
+    struct derived_json json;
+    struct json_writer *j = derived_json_begin(&json, stamp);
+    jw_object(j);
+    jw_put_bool(j, "explained", report->is_explained);
+    states_report_json(report, j);
+    jw_put_array(j, "differences");
     for (size_t i = 0; i < report->differences; i++) {
-        jw_object(&j);
-        states_difference_json(&report->difference[i], &j);
-        jw_end(&j);
+        jw_object(j);
+        states_difference_json(&report->difference[i], j);
+        jw_end(j);
     }
-    jw_end(&j);
-    jw_end(&j);
-    fclose(out);
-    derived_replace(s, DERIVED_NONE, NULL, 0, REPORT_FACT, text, NULL);
-    free(text);
+    jw_end(j);
+    jw_end(j);
+    derived_json_store(&json, s, REPORT_FACT);
 }
 
 struct states_report *states_check(const struct states_request *r)
 {
     char stamp[40];
     stamp_make(r, stamp, sizeof stamp);
-    struct states_report *report = report_load(r, stamp);
-    if (report)
-        return report;
+    struct states_report *stored = report_load(r, stamp);
+    if (stored && !result_can_improve(r->run.store, REPORT_FACT, NULL))
+        return stored;
 
-    report = xcalloc(1, sizeof *report);
+    const struct basis basis = basis_now();
+    struct states_report *report = xcalloc(1, sizeof *report);
     report->is_explained = r->explains;
     struct check c = {r, report, .allowance = r->allowance};
     check_run(&c);
-    if (!c.is_cut_short)
+    const bool is_better = !stored || (!c.is_cut_short && basis_is_complete(basis));
+    if (is_better && !c.is_cut_short)
         report_store(report, r->run.store, stamp);
     check_fini(&c);
-    return report;
+    states_report_free(is_better ? stored : report);
+    return is_better ? report : stored;
 }

@@ -6,10 +6,12 @@
 #include <sys/ptrace.h>
 #include <sys/uio.h>
 
+#include "store/redact.h"
 #include "tracer/hooks.h"
 #include "replay/stack.h"
 #include "store/mask.h"
 #include "util/alloc.h"
+#include "util/basis.h"
 #include "util/search.h"
 
 #define XMM_AT 160
@@ -453,7 +455,6 @@ static struct tracer *resume(const struct store *s, const struct tracer_options 
     return NULL;
 }
 
-static bool any_failed;
 static int interruption;
 
 int tracer_interruption(void)
@@ -467,6 +468,7 @@ void tracer_interrupt(int signo)
     struct sigaction action;
     if (!signo)
         return;
+    basis_lack();
     tracer_keep_drop(); /* Its handler is not the command's. */
     if (sigaction(signo, NULL, &action))
         return;
@@ -476,11 +478,6 @@ void tracer_interrupt(int signo)
         raise(signo);
 }
 
-bool tracer_any_failed(void)
-{
-    return any_failed;
-}
-
 struct tracer *tracer_open(struct store *s, const struct store_process *processes, size_t count,
                            const struct tracer_options *options, struct drd_error *e)
 {
@@ -488,6 +485,7 @@ struct tracer *tracer_open(struct store *s, const struct store_process *processe
     if (t)
         return t;
     if (interruption) {
+        basis_lack();
         error_set(e, (enum drd_exit)(128 + interruption), "interrupted by SIG%s", sigabbrev_np(interruption));
         return NULL;
     }
@@ -513,7 +511,8 @@ struct tracer *tracer_open(struct store *s, const struct store_process *processe
     t->replay = replay_create(s, processes, count, &replay, e);
     if (t->replay && session_begin(t->replay, e) && stage(t, index, e) && start(t, e))
         return t;
-    any_failed = true;
+    if (!redact_is(s))
+        basis_lack();
     tracer_destroy(t);
     return NULL;
 }
@@ -531,7 +530,6 @@ void tracer_destroy(struct tracer *t)
 {
     if (t->replay && t->replay->has_begun)
         tasks_take_signal(t, 0);
-    any_failed |= t->signal_taken || t->was_stopped;
     if (t->replay)
         session_end(t->replay);
     if (!t->options.wants_pause)

@@ -121,9 +121,6 @@ struct tracer *tracer_open(struct store *s, const struct store_process *processe
                            const struct tracer_options *options, struct drd_error *e);
 void tracer_close(struct tracer *t); /* accepts NULL */
 
-/* Whether a tracer of this process could not be opened, hung, or got a signal. Most callers go on without their result,
- * which a later command may get. */
-bool tracer_any_failed(void);
 /* The signal, such as SIGINT, that would have ended this process if a tracer had not taken it; or 0. No tracer opens
  * after it. */
 int tracer_interruption(void);

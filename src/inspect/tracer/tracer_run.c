@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 
 #include "tracer/tracee.h"
+#include "util/basis.h"
 
 #define PATIENCE_AT_END 300000000 /* ns of the processor after the last record of a process that was killed */
 #define COST_EVERY 16             /* steps between two measurements of t->stop_cost */
@@ -518,6 +519,7 @@ static bool fail(struct motion *r, enum drd_exit code, const char *what)
     char event[128];
     event_name(r->t->process, tracee_events(r->t), event, sizeof event);
     r->has_failed = r->t->was_stopped = true;
+    basis_lack();
     error_set(r->error, code, "the replay %s at %s", what, event);
     return true;
 }
@@ -640,5 +642,7 @@ bool tracee_run(struct tracer *t, const struct goal *goal, struct drd_error *e)
     t->next_tick = r.tick;
     t->is_pausing = r.is_pausing && t->reason != TRACER_PAUSED;
     t->is_dead |= r.has_failed;
+    if (r.has_failed || (t->reason == TRACER_DIVERGED && !t->is_changed))
+        basis_lack();
     return !r.has_failed;
 }

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 
 #include "tracer/tracee.h"
+#include "util/basis.h"
 
 #define POLL_FIRST 200000 /* ns */
 #define POLL_MOST 20000000
@@ -109,8 +110,10 @@ bool tracee_start(struct tracer *t, struct drd_error *e)
         session_launch(t->replay, t->replay->slot, e) && await_shim(t, e) && attach(t, e) && run_to_begin(t, e);
     t->options = options;
     t->is_dead |= !ok;
-    if (!ok)
+    if (!ok) {
+        basis_lack();
         return false;
+    }
 
     checkpoint_take(t, false);
     if (!t->is_over)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/basis.h"
 #include "util/textfile.h"
 #include "values/expr.h"
 #include "values/resolve.h"
@@ -122,13 +123,20 @@ static char *aliases_replace(char *signature, const char *source)
     return signature;
 }
 
+char *go_source_text(const char *file)
+{
+    char *text = textfile_read(file, DRD_EXIT_CANNOT, NULL);
+    basis_aid((struct aid){AID_FILE, text != NULL, file});
+    return text;
+}
+
 char *go_signature_of_source(const struct program *p, const struct pclntab_function *f)
 {
     unsigned line;
     const char *file = pclntab_line(&p->go->table, f, f->entry, &line);
     const char *name = strrchr(pclntab_name(&p->go->table, f), '.');
     const char *ending = file ? strrchr(file, '.') : NULL;
-    char *text = name && ending && !strcmp(ending, ".go") ? textfile_read(file, DRD_EXIT_CANNOT, NULL) : NULL;
+    char *text = name && ending && !strcmp(ending, ".go") ? go_source_text(file) : NULL;
     char *signature = NULL;
     /* A function without a stack check begins at its first statement, so the declaration may be further up. */
     for (const char *at = text; at && line--; at = strchr(at, '\n') ? strchr(at, '\n') + 1 : NULL) {

@@ -133,6 +133,8 @@ struct variable *site_variable_add(struct site *s, const char *name, size_t leng
 
 /* Adds the variables of "(a, b int, ...) (err error)". False if a type is unknown; those before it are added. */
 bool go_signature_read(struct program *p, const char *signature, const char *package, struct site *site, bool *is_open);
+/* A source file at the path that the program names, to be freed; NULL if it is not here. */
+char *go_source_text(const char *file);
 /* The signature in the function's source file, with the receiver as first argument; NULL if the file is not here. */
 char *go_signature_of_source(const struct program *p, const struct pclntab_function *f);
 /* Assigns registers and stack to the site's variables. Returns the size of the arguments, as the table has it. */

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replay/improve.h"
+#include "store/derived.h"
 #include "util/json_read.h"
 #include "waits/waits.h"
 #include "trace/numbers.h"
@@ -170,27 +172,22 @@ static bool panics_trace(struct panics *all, struct tracer *t)
 
 static void panics_store(const struct panics *all, struct store *s, const char *key)
 {
-    char *text = NULL;
-    size_t length;
-    struct json_writer j;
-    FILE *out = xopen_memstream(&text, &length);
-    jw_init(&j, out);
-    jw_array(&j);
+    struct derived_json json;
+    struct json_writer *j = derived_json_begin(&json, "");
+    jw_array(j);
     for (const struct rust_panic *p = all->item; p < all->item + all->count; p++) {
-        jw_object(&j);
-        jw_put_uint(&j, "event", p->event);
-        jw_put_uint(&j, "thread", p->thread);
-        jw_put_uint(&j, "tid", p->tid);
-        jw_put_string(&j, "file", p->file);
-        jw_put_uint(&j, "line", p->line);
-        jw_put_string(&j, "message", p->message);
-        waits_frames_write(&j, p->frame, p->frames);
-        jw_end(&j);
+        jw_object(j);
+        jw_put_uint(j, "event", p->event);
+        jw_put_uint(j, "thread", p->thread);
+        jw_put_uint(j, "tid", p->tid);
+        jw_put_string(j, "file", p->file);
+        jw_put_uint(j, "line", p->line);
+        jw_put_string(j, "message", p->message);
+        waits_frames_write(j, p->frame, p->frames);
+        jw_end(j);
     }
-    jw_end(&j);
-    fclose(out);
-    kept_fact_set(s, key, text);
-    free(text);
+    jw_end(j);
+    derived_json_store(&json, s, key);
 }
 
 static bool panics_load(struct panics *all, struct store *s, const char *key)
@@ -242,15 +239,20 @@ struct panics panics_read(struct store *s, const struct store_process *processes
     struct panics all = {0};
     char key[32];
     snprintf(key, sizeof key, "panics_%u", process);
-    if (!panics_load(&all, s, key) && may_replay) {
+    const bool is_stored = panics_load(&all, s, key);
+    if (may_replay && (!is_stored || result_can_improve(s, key, NULL))) {
+        struct panics fresh = {};
         const struct tracer_options options = {
             .process = process, .is_implicit = true, .allowance = allowance_begin("the panics", processes, count)};
         struct drd_error ignored = {0};
         struct tracer *t = tracer_open(s, processes, count, &options, &ignored);
-        const bool is_complete = t && panics_trace(&all, t);
+        const bool is_complete = t && panics_trace(&fresh, t);
         tracer_close(t);
         if (is_complete)
-            panics_store(&all, s, key);
+            panics_store(&fresh, s, key);
+        const bool is_better = is_complete || !is_stored;
+        free(is_better ? all.item : fresh.item);
+        all = is_better ? fresh : all;
     }
 
     times_read(&all, s, process);

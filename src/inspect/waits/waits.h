@@ -121,6 +121,7 @@ bool waits_inspect(struct waits *w, struct store *s, const struct store_process 
 /* Adds those that are in the program's own code or are waited for, and counts equal ones as one. */
 void waits_fold(struct waits *w, const struct waiter *all, size_t count);
 void waits_store(const struct waits *w, struct store *s);
+bool waits_can_improve(struct store *s, uint32_t process); /* replay/improve.h */
 void waits_fini(struct waits *w);
 /* Copies what another run has stored, which is attached to this one's database as "source". */
 bool waits_copy(struct store *s, struct drd_error *e);

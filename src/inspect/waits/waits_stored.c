@@ -3,13 +3,15 @@
 #include <sqlite3.h>
 #include <stdlib.h>
 
-#include "replay/stack.h"
+#include "replay/improve.h"
+#include "store/derived.h"
 #include "util/json_read.h"
 #include "waits/waits.h"
 #include "util/alloc.h"
 #include "util/json.h"
 
-#define TABLE "CREATE TABLE IF NOT EXISTS waits(process INTEGER PRIMARY KEY, json TEXT NOT NULL)"
+#define NAME_SIZE 32
+#define COLUMNS "(process INTEGER PRIMARY KEY, json TEXT NOT NULL)"
 
 static void frame_write(struct json_writer *j, const struct replay_frame *f)
 {
@@ -71,40 +73,52 @@ static void waiter_write(struct json_writer *j, const struct waiter *w)
     jw_end(j);
 }
 
-static bool row_write(struct store *s, const void *context)
+static bool row_write(struct store *s, const char *, const void *context)
 {
     const struct waits *w = context;
-    char *text = NULL;
-    size_t length;
-    struct json_writer j;
-    FILE *out = xopen_memstream(&text, &length);
-    jw_init(&j, out);
-    jw_object(&j);
-    jw_put_uint(&j, "event", w->event);
-    jw_put_uint(&j, "time", w->time);
-    jw_put_bool(&j, "go", w->is_go);
-    jw_put_bool(&j, "all_blocked", w->is_all_blocked);
-    jw_put_bool(&j, "rust", w->is_rust);
-    jw_put_bool(&j, "leak", w->is_leak);
-    jw_put_bool(&j, "unwatched", w->has_unwatched);
-    jw_put_string(&j, "note", w->note);
-    jw_put_array(&j, "waiters");
+    struct derived_json json;
+    struct json_writer *j = derived_json_begin(&json, "");
+    jw_object(j);
+    jw_put_uint(j, "event", w->event);
+    jw_put_uint(j, "time", w->time);
+    jw_put_bool(j, "go", w->is_go);
+    jw_put_bool(j, "all_blocked", w->is_all_blocked);
+    jw_put_bool(j, "rust", w->is_rust);
+    jw_put_bool(j, "leak", w->is_leak);
+    jw_put_bool(j, "unwatched", w->has_unwatched);
+    jw_put_string(j, "note", w->note);
+    jw_put_array(j, "waiters");
     for (size_t i = 0; i < w->waiters; i++)
-        waiter_write(&j, &w->waiter[i]);
-    jw_end(&j);
-    jw_end(&j);
-    fclose(out);
+        waiter_write(j, &w->waiter[i]);
+    jw_end(j);
+    jw_end(j);
+    char *text = derived_json_end(&json);
 
-    char *sql = sqlite3_mprintf(TABLE "; INSERT OR REPLACE INTO waits VALUES(%u, %Q)", w->process, text);
+    char *sql = sqlite3_mprintf("INSERT OR REPLACE INTO waits VALUES(%u, %Q)", w->process, text);
     bool ok = sql && sqlite3_exec(store_database(s), sql, NULL, NULL, NULL) == SQLITE_OK;
     sqlite3_free(sql);
     free(text);
     return ok;
 }
 
+static const char *name_of(uint32_t process, char out[NAME_SIZE])
+{
+    snprintf(out, NAME_SIZE, "waits_%u", process);
+    return out;
+}
+
 void waits_store(const struct waits *w, struct store *s)
 {
-    kept_change(s, row_write, w);
+    char name[NAME_SIZE];
+    const struct derived_result result = {name_of(w->process, name), .rows_write = row_write, .context = w, "waits",
+                                          COLUMNS};
+    derived_store(s, &result, NULL);
+}
+
+bool waits_can_improve(struct store *s, uint32_t process)
+{
+    char name[NAME_SIZE];
+    return result_can_improve(s, name_of(process, name), NULL);
 }
 
 static void frame_read(struct replay_frame *f, const json_t *object)
@@ -193,8 +207,9 @@ bool waits_copy(struct store *s, struct drd_error *e)
         return true;
 
     /* A note may name a path of the recording machine. */
-    const char *sql = TABLE "; INSERT INTO main.waits SELECT process, iif(json_extract(json, '$.note') = '', json,"
-                            " json_set(json, '$.note', 'not all holders of its locks were found')) FROM source.waits";
+    const char *sql = "CREATE TABLE IF NOT EXISTS waits" COLUMNS
+                      "; INSERT INTO main.waits SELECT process, iif(json_extract(json, '$.note') = '', json,"
+                      " json_set(json, '$.note', 'not all holders of its locks were found')) FROM source.waits";
     return sqlite3_exec(db, sql, NULL, NULL, NULL) == SQLITE_OK ||
            error_set(e, DRD_EXIT_FATAL, "%s: %s", store_path(s), sqlite3_errmsg(db));
 }

@@ -10,6 +10,7 @@
 #include "program/owner.h"
 #include "protocol/probed.h"
 #include "replay/stack.h"
+#include "source/files.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -276,10 +277,14 @@ bool decision_source(struct verdict *v, struct store *s, struct why *w)
     stack->number = at->process;
     const bool is_final = decision_is_probed(v) || is_send_of_library(v, s, at);
     const bool may_ask = store_has(s, STORE_STREAMS) && (is_final || !has_stack_at_event(stack, at->sequence));
-    if (stack_load(v, stack, stack_key(part, sizeof part)))
-        note_parse(v, stack->note);
-    else if (may_ask && statement_find(v, w ?: &own))
+    stack->sequence = stack_key(part, sizeof part);
+    const bool is_stored = kept_read(stack);
+    const bool is_due = !is_stored || kept_can_improve(stack, source_aid_is_here);
+    stack->frames = 0;
+    if (is_due && may_ask && statement_find(v, w ?: &own))
         stack_store(v, stack);
+    else if (stack_load(v, stack, stack->sequence))
+        note_parse(v, stack->note);
     else
         old_stack_load(v, stack, at);
     why_fini(&own);

@@ -118,25 +118,20 @@ static void unexplained_parse(struct checked *c, const json_t *from)
 
 static void checked_store(const struct checked *c, struct store *s)
 {
-    char *text = NULL;
-    size_t size;
-    struct json_writer j;
-    FILE *out = xopen_memstream(&text, &size);
-    jw_init(&j, out);
-    jw_object(&j);
-    jw_put_uint(&j, "version", CHECKED_VERSION);
-    jw_put_array(&j, "operations");
+    struct derived_json json;
+    struct json_writer *j = derived_json_begin(&json, "");
+    jw_object(j);
+    jw_put_uint(j, "version", CHECKED_VERSION);
+    jw_put_array(j, "operations");
     for (size_t i = 0; i < c->history.count; i++)
-        operation_write(&c->history.item[i], &j);
-    jw_end(&j);
-    jw_put_array(&j, "unexplained");
+        operation_write(&c->history.item[i], j);
+    jw_end(j);
+    jw_put_array(j, "unexplained");
     for (size_t i = 0; i < c->count; i++)
-        unexplained_write(&c->unexplained[i], &j);
-    jw_end(&j);
-    jw_end(&j);
-    fclose(out);
-    derived_replace(s, DERIVED_NONE, NULL, 0, CHECKED_FACT, text, NULL);
-    free(text);
+        unexplained_write(&c->unexplained[i], j);
+    jw_end(j);
+    jw_end(j);
+    derived_json_store(&json, s, CHECKED_FACT);
 }
 
 /* Masks the named members of a stored object, which are about the given operation. */
@@ -201,7 +196,7 @@ static bool checked_replay(struct checked *out, const struct run *run, struct dr
         has_replayed = true;
         is_whole &= p->complete;
     }
-    out->is_stored = has_replayed && is_whole && !tracer_any_failed();
+    out->is_stored = has_replayed && is_whole;
     if (out->is_stored)
         checked_store(out, run->store);
     return true;

@@ -9,6 +9,7 @@
 #include "probe/file.h"
 #include "protocol/probed.h"
 #include "protocol/sources.h"
+#include "replay/improve.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "util/alloc.h"
@@ -35,7 +36,7 @@ char *guessing_shared_text(struct store *s)
 static bool problem_load(struct store *s, struct drd_error *why)
 {
     char *stored = store_fact_text(s, PROBLEM_FACT);
-    const bool is_current = text_starts(stored, PROBLEM_VERSION);
+    const bool is_current = text_starts(stored, PROBLEM_VERSION) && !result_can_improve(s, PROBLEM_FACT, NULL);
     if (is_current)
         error_set(why, DRD_EXIT_NOTHING, "%s", stored + strlen(PROBLEM_VERSION));
     free(stored);
@@ -47,7 +48,7 @@ static void problem_store(struct store *s, const struct drd_error *why)
     char text[sizeof PROBLEM_VERSION + sizeof why->message];
     snprintf(text, sizeof text, PROBLEM_VERSION "%s", why->message);
     if (why->exit_code == DRD_EXIT_NOTHING) /* Other errors may be due to this machine. */
-        derived_replace(s, DERIVED_NONE, NULL, 0, PROBLEM_FACT, text, NULL);
+        derived_store(s, &(struct derived_result){PROBLEM_FACT, .fact = {{PROBLEM_FACT, text}}}, NULL);
 }
 
 static bool guess_apply(struct probe_request r, const struct series_guess *g, struct probe_summary *summary,
@@ -58,7 +59,7 @@ static bool guess_apply(struct probe_request r, const struct series_guess *g, st
     const bool is_current = store_fact(r.store, PROBED_FACT, NULL, 0) && !probe_is_stale(&r);
     if (!g->text || (!is_current && !probe_apply(&r, summary, e)))
         return false;
-    derived_replace(r.store, DERIVED_NONE, NULL, 0, SHARED_FACT, g->runs > 1 || g->is_of_build ? "yes" : "no", NULL);
+    derived_fact_store(r.store, SHARED_FACT, g->runs > 1 || g->is_of_build ? "yes" : "no");
     return !is_current;
 }
 
@@ -181,6 +182,23 @@ bool guessing_extend(struct conclusion *c, const struct probe_request *r, bool i
     if (*state->why.message)
         unread_note(&c->verdict, state->why.message);
     return false;
+}
+
+bool guessing_renew(struct conclusion *c, const struct probe_request *r, struct guessing *state)
+{
+    if (state->has_tried || !result_can_improve(r->store, PROBED_FACT, NULL))
+        return false;
+    struct own_probes own;
+    own_probes_find(r->store, &own);
+    const bool uses_guess = own.text && strstr(own.name, OWN_PROBES_GUESS);
+    free(own.text);
+    if (!uses_guess)
+        return false;
+
+    state->has_tried = true;
+    const bool is_applied = guess_try(r, c->kind == CONCLUSION_HEALTHY, state);
+    state->is_first_native = false;
+    return is_applied;
 }
 
 bool guessing_hide(struct conclusion *c, struct store *s, struct guessing *state)

@@ -18,6 +18,8 @@ struct guessing {
  * `is_needed`: messages and marks do not show the nodes well enough. */
 bool guessing_extend(struct conclusion *c, const struct probe_request *r, bool is_needed, struct guessing *state);
 bool guessing_may_extend(const struct probe_request *r); /* does not replay */
+/* Guesses again if the stored guess missed a source file or debug information that is here now. True: as above. */
+bool guessing_renew(struct conclusion *c, const struct probe_request *r, struct guessing *state);
 /* Hides the facts of a stored guess if the project wants none. True: the run must be read again. */
 bool guessing_hide(struct conclusion *c, struct store *s, struct guessing *state);
 /* If the run's facts come from a guessed file, the verdict says so. */

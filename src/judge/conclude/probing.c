@@ -12,7 +12,9 @@
 #include "protocol/sources.h"
 #include "protocol/state.h"
 #include "protocol/watch.h"
+#include "raft/read.h"
 #include "raft/rule.h"
+#include "replay/improve.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "store/redact.h"
@@ -91,8 +93,8 @@ static bool has_adapted_node(const struct raft_model *m, uint32_t process)
 static void former_names_keep(struct conclusion *c, struct store *s)
 {
     fingerprint_alias_add(c, &c->verdict.fingerprint);
-    if (*c->aliases)
-        derived_replace(s, DERIVED_NONE, NULL, 0, FORMER_NAMES, c->aliases, NULL);
+    if (*c->aliases && !own_probes_is_trial(s))
+        derived_fact_store(s, FORMER_NAMES, c->aliases);
 }
 
 /* Makes the user's file that of the request, if it is meant for one of the run's programs. A file with a syntax error
@@ -225,6 +227,11 @@ static bool wants_c_library(const struct conclusion *c, struct store *s)
     return !c->hint.has_marks && !state_summary_load(s).has_facts;
 }
 
+static bool unfit_load(struct store *s, struct drd_error *why)
+{
+    return !result_can_improve(s, UNFIT_FACT, NULL) && store_fact(s, UNFIT_FACT, why->message, sizeof why->message);
+}
+
 /* If the file cannot be applied, the run keeps its answer. Debug information may be installed later, and the run may
  * replay on another machine, so only other failures are stored. */
 static bool c_library_extend(struct conclusion *c, const struct probe_request *r)
@@ -238,7 +245,7 @@ static bool c_library_extend(struct conclusion *c, const struct probe_request *r
     if (conclusion_is_red(c) && sources_derive(r->store, &c->hint)) /* The messages give the former fingerprint. */
         return true;
 
-    const bool is_unfit = store_fact(r->store, UNFIT_FACT, why.message, sizeof why.message);
+    const bool is_unfit = unfit_load(r->store, &why);
     const bool is_applied = !is_unfit && probe_apply(r, &summary, &why);
     progress_finish(&bar);
     if (is_applied) {
@@ -252,7 +259,7 @@ static bool c_library_extend(struct conclusion *c, const struct probe_request *r
         return false;
     }
     if (!is_unfit && !summary.has_failed_replay)
-        derived_replace(r->store, DERIVED_NONE, NULL, 0, UNFIT_FACT, why.message, NULL);
+        derived_store(r->store, &(struct derived_result){UNFIT_FACT, .fact = {{UNFIT_FACT, why.message}}}, NULL);
     verdict_gap_add(&c->verdict, GAP_C_LIBRARY, "%s", why.message);
     return false;
 }
@@ -263,7 +270,7 @@ static bool state_join(const struct conclusion *c, struct store *s)
 {
     struct source_hint hint = c->hint;
     hint.has_probed_state = true;
-    derived_replace(s, DERIVED_NONE, NULL, 0, JOIN_ASKED_FACT, "tried", NULL);
+    derived_fact_store(s, JOIN_ASKED_FACT, "tried");
     sources_derive(s, &hint);
     return sources_are_joined(s);
 }
@@ -319,6 +326,26 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, enum pr
     return rest_read(c, r, is_probed, is_blind, is_generic);
 }
 
+/* The project's file may be a draft. If it loses the run's violation, it changes only the answers that it is there for.
+ */
+static bool facts_replace(struct conclusion *c, const struct probe_request *r)
+{
+    char *stored = store_fact_text(r->store, OWN_PROBES_FACT);
+    const bool is_trial = c->model->findings && !text_is(stored, r->text);
+    free(stored);
+    if (!is_trial)
+        return facts_read(c, r);
+
+    derived_trial_begin(r->store);
+    const bool is_applied = facts_read(c, r);
+    struct raft_model *m =
+        is_applied ? raft_read(&(struct raft_reading){r->store, r->process, .processes = r->processes}, NULL) : NULL;
+    if (!is_applied || (m && m->findings))
+        derived_trial_accept(r->store);
+    raft_model_destroy(m);
+    return is_applied;
+}
+
 /* The user's own file always applies. If it does not fit, a run without probed facts still gets the shipped files. */
 static bool files_extend(struct conclusion *c, const struct run *run, const struct probing *probing)
 {
@@ -331,7 +358,7 @@ static bool files_extend(struct conclusion *c, const struct run *run, const stru
 
     const bool is_probed = store_fact(run->store, PROBED_FACT, NULL, 0);
     const bool keeps_facts = is_probed && r.text;
-    const bool is_applied = r.text && (!is_probed || probe_is_stale(&r)) && facts_read(c, &r);
+    const bool is_applied = r.text && (is_probed ? probe_is_stale(&r) && facts_replace(c, &r) : facts_read(c, &r));
     free(own.text);
     r.text = NULL;
     return is_applied || (!keeps_facts && shipped_extend(c, r, probing->depth));
@@ -455,7 +482,10 @@ bool probing_decrypt(const struct run *run, struct drd_error *e)
 /* Samples at calls have no messages, so the join need not wait until another pass has shown that. */
 static bool probes_extend(struct conclusion *c, const struct run *run, struct probing *probing)
 {
-    if (!files_extend(c, run, probing) && !guess_extend(c, run, probing) && !test_writes_extend(c, run, probing))
+    const struct probe_request r = request_for(c, run, probing);
+    const bool is_renewed = guessing_renew(c, &r, &probing->guessing);
+    progress_finish(&bar);
+    if (!is_renewed && !files_extend(c, run, probing) && !guess_extend(c, run, probing) && !test_writes_extend(c, run, probing))
         return false;
     struct source_hint hint = c->hint;
     hint.has_probed_state = true;
@@ -489,7 +519,7 @@ bool probing_extend(struct conclusion *c, const struct run *run, struct probing 
 static bool shipped_may_extend(const struct probe_request *r)
 {
     struct drd_error lack = {0};
-    if (store_fact(r->store, UNFIT_FACT, NULL, 0))
+    if (unfit_load(r->store, &(struct drd_error){}))
         return false;
     return probe_has_file(r, PROBE_NEEDS_NODES, NULL) && probe_debug_information_check(r, &lack);
 }

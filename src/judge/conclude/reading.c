@@ -334,6 +334,6 @@ bool reading_judge(struct conclusion *c, const struct run *run, const struct con
     const char *roles = c->failure.go_roles;
     const bool has_new_roles = roles && *roles && !c->failure.former;
     if (has_new_roles && text_is(c->state, "complete"))
-        derived_replace(run->store, DERIVED_NONE, NULL, 0, FAILURE_GO_ROLES_FACT, roles, NULL);
+        derived_fact_store(run->store, FAILURE_GO_ROLES_FACT, roles);
     return true;
 }

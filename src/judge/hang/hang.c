@@ -178,10 +178,8 @@ static bool waits_complete(struct search *s, struct hang *h, bool is_reporter, s
         fresh.reports = s->leak->goroutines;
     }
     fresh.is_unsuspected = !is_reporter && !s->is_timeout && !s->stall && !s->shows_stall;
-    if (allowance_is_spent(&s->allowance, 0)) {
-        s->all->is_incomplete = true;
+    if (allowance_is_spent(&s->allowance, 0))
         return true;
-    }
 
     const bool is_done = waits_inspect(&fresh, run->store, run->process, run->processes, &s->allowance, e);
     if (is_done && (fresh.waiters || !*fresh.note || !h->waits.process)) {
@@ -190,7 +188,6 @@ static bool waits_complete(struct search *s, struct hang *h, bool is_reporter, s
     } else {
         waits_fini(&fresh);
     }
-    s->all->is_incomplete |= *h->waits.note != '\0';
     return is_done;
 }
 
@@ -206,7 +203,8 @@ static bool hang_add(struct search *s, const struct store_process *p, bool may_r
         h->waits = (struct waits){0};
         is_stored = false;
     }
-    const bool is_complete = is_stored && !*h->waits.note && (h->waits.is_leak || !s->leak || !is_reporter);
+    const bool is_whole = is_stored && !*h->waits.note && (h->waits.is_leak || !s->leak || !is_reporter);
+    const bool is_complete = is_whole && !waits_can_improve(run->store, p->number);
     if (java_is_program(p->exe)) { /* A replay would show only the JVM's own frames. */
         if (!is_stored && may_replay && s->has_hung) {
             h->waits = (struct waits){.process = p->number, .time = s->time};
@@ -592,10 +590,8 @@ bool hangs_explain(struct conclusion *c, const struct run *run, enum waits_scope
         return true;
 
     struct hangs *all = v->hangs = v->hangs ?: hangs_create(&s, is_cut_off);
-    const bool was_incomplete = all->is_incomplete;
     if (!hangs_add(&s, all, e))
         return false;
-    all->is_incomplete = was_incomplete; /* These waits change no fingerprint. */
     all->names_failure |= is_beside_violation && has_hung && has_decisive_deadlock(c);
     return true;
 }

@@ -76,7 +76,6 @@ struct hangs {
     bool names_failure;            /* That deadlock decides the kind and the fingerprint of the run. */
     bool is_cut_off;               /* The test did not end: a time limit ended it, or nothing could run. */
     bool is_stopped;               /* The same, or a signal from outside ended it. */
-    bool is_incomplete;            /* Another replay may find more, and with it another fingerprint. */
     struct hang_waiter leaked;     /* the first goroutine with a stack that a leak check found */
     bool is_stall;                 /* Progress had ended, or the test had waited in vain. */
     uint64_t from, time;           /* ns: the end of progress, or 0 if it is not known; the moment that is shown */

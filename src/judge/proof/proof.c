@@ -2,11 +2,11 @@
 #include "proof/proof.h"
 
 #include <jansson.h>
-#include <sqlite3.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "fingerprint/fingerprint.h"
+#include "store/derived.h"
 #include "store/store.h"
 #include "util/alloc.h"
 #include "util/json_read.h"
@@ -83,30 +83,12 @@ void proof_json(const struct proof *p, struct json_writer *j)
     jw_end(j);
 }
 
-static char *proof_text(const struct proof *p)
-{
-    char *text = NULL;
-    size_t size;
-    struct json_writer j;
-    FILE *out = xopen_memstream(&text, &size);
-    jw_init(&j, out);
-    proof_json(p, &j);
-    fclose(out);
-    return text;
-}
-
-/* A run is opened for reading by setting query_only, where its file can be written: that is lifted for so long. */
 bool proof_keep(struct store *s, const struct proof *p)
 {
-    sqlite3 *db = store_database(s);
-    struct drd_error e = {0};
-    char *text = sqlite3_db_readonly(db, "main") ? NULL : proof_text(p);
-    if (!text)
-        return false;
-    bool good = sqlite3_exec(db, "PRAGMA query_only=0", NULL, NULL, NULL) == SQLITE_OK && store_fact_set(s, KEY, text, &e);
-    sqlite3_exec(db, "PRAGMA query_only=1", NULL, NULL, NULL);
-    free(text);
-    return good;
+    struct derived_json json;
+    proof_json(p, derived_json_begin(&json, ""));
+    derived_json_store(&json, s, KEY);
+    return !derived_is_temporary(s);
 }
 
 /* ---- reading: the file may be anybody's ---- */

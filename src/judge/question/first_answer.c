@@ -8,7 +8,9 @@
 #include "account/exit_groups.h"
 #include "cause/decision.h"
 #include "question/first_question.h"
-#include "replay/stack.h"
+#include "replay/improve.h"
+#include "source/files.h"
+#include "store/derived.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -19,18 +21,14 @@
 
 static void answer_store(const struct first_answer *a, struct store *s, const char *key)
 {
-    char *text = NULL;
-    size_t size;
-    struct json_writer j;
-    FILE *out = xopen_memstream(&text, &size);
-    fprintf(out, "%s%d ", key, a->question);
-    jw_init(&j, out);
-    jw_object(&j);
-    why_answer_json(&a->answer, &j);
-    jw_end(&j);
-    fclose(out);
-    kept_fact_set(s, ANSWER_FACT, text);
-    free(text);
+    char *head = xasprintf("%s%d ", key, a->question);
+    struct derived_json json;
+    struct json_writer *j = derived_json_begin(&json, head);
+    jw_object(j);
+    why_answer_json(&a->answer, j);
+    jw_end(j);
+    derived_json_store(&json, s, ANSWER_FACT);
+    free(head);
 }
 
 static bool is_asked(const struct verdict *v, enum question question)
@@ -70,7 +68,7 @@ static bool answer_find(struct first_answer *a, struct why *w, const struct conc
             continue;
         a->question = *q;
         if (first_question_ask(w, c, *q, &a->answer, &e))
-            return !tracer_any_failed();
+            return true;
         why_answer_fini(&a->answer);
     }
     a->question = OF_NOTHING;
@@ -108,7 +106,10 @@ void first_answer_conclude(struct conclusion *c, const struct run *run, struct w
                           at ? at->order : 0, c->kind);
     const bool has_subject = c->model->nodes || v->checked || v->promise;
     const bool may_ask = has_subject && store_has(run->store, STORE_STREAMS);
-    const bool is_new = !answer_load(a, v, run->store, key) && may_ask && answer_find(a, w, c);
+    const bool can_improve = may_ask && result_can_improve(run->store, ANSWER_FACT, source_aid_is_here);
+    const bool is_new = (can_improve || !answer_load(a, v, run->store, key)) && may_ask && answer_find(a, w, c);
+    if (can_improve && !is_new)
+        answer_load(a, v, run->store, key);
     if (is_new && (w->graphs || a->answer.rows)) /* A note that needed no replay is no reason to change the run. */
         answer_store(a, run->store, key);
     free(key);
@@ -164,8 +165,8 @@ void first_answer_link_rule(struct conclusion *c, const struct run *run, struct 
     if (!text_starts(result, key) && w && store_has(run->store, STORE_STREAMS)) {
         free(result);
         result = xasprintf("%s%d", key, check_tests_decision(w, c));
-        if (w->graphs && !tracer_any_failed())
-            kept_fact_set(run->store, LINK_FACT, result);
+        if (w->graphs)
+            derived_fact_store(run->store, LINK_FACT, result);
     }
     if (text_starts(result, key) && text_ends(result, "1") && v->cause.evidence == CLAIM_POSSIBLE)
         v->cause.evidence = CLAIM_SEEN;

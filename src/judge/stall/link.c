@@ -169,7 +169,7 @@ void links_store(const struct conclusion *c, struct store *s)
     for (const struct stall *stall = all->item; stall < all->item + all->count; stall++) {
         text_appendf(text, sizeof text, "%s=%s ", stall_kind_id(stall), link_id(stall->link) ?: "none");
     }
-    derived_replace(s, DERIVED_NONE, NULL, 0, LINKS_FACT, text, NULL);
+    derived_fact_store(s, LINKS_FACT, text);
 }
 
 static enum link_kind link_of_stored(const char *stored, const struct stall *s)

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "replay/improve.h"
 #include "store/derived.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
@@ -119,7 +120,8 @@ struct moment moment_load(const struct moment_run *run)
     }
 
     const bool may_have_call = has_call(run, item);
-    m.awaits_replay = may_have_call && !is_stored && store_has(run->store, STORE_STREAMS);
+    const bool is_due = !is_stored || result_can_improve(run->store, MOMENT_FACT, NULL);
+    m.awaits_replay = may_have_call && is_due && store_has(run->store, STORE_STREAMS);
     if (m.source != MOMENT_MESSAGE)
         return m;
 
@@ -163,8 +165,9 @@ static bool moment_store(const struct moment_run *run, const struct moment *m)
 
     /* The caller reads the run again, and would replay forever if the fact did not come back. */
     uint64_t number[STORED];
-    return derived_replace(run->store, DERIVED_NONE, NULL, 0, MOMENT_FACT, text, NULL) && stored_read(run, number) &&
-           number[STORED_WAIT] == m->wait;
+    return derived_store(run->store, &(struct derived_result){MOMENT_FACT, .fact = {{MOMENT_FACT, text}}}, NULL) &&
+           stored_read(run, number) && number[STORED_WAIT] == m->wait &&
+           !result_can_improve(run->store, MOMENT_FACT, NULL);
 }
 
 bool moment_seek(const struct moment_run *run, const struct moment *m)

@@ -14,8 +14,8 @@
 #include "trace/numbers.h"
 #include "trace/record.h"
 #include "util/alloc.h"
+#include "util/basis.h"
 #include "util/buffer.h"
-#include "util/consulted.h"
 #include "util/modified.h"
 #include "util/text.h"
 
@@ -220,7 +220,7 @@ static struct sources *package_in_recording(struct go_source *g, const char *nam
 static struct sources *package_in_program(struct go_source *g, const char *name)
 {
     struct stat st;
-    consulted_file(g->program);
+    basis_file(g->program);
     const bool is_as_recorded = !stat(g->program, &st) && S_ISREG(st.st_mode) && g->run &&
                                 !modified_after(&st, store_fact_time(g->run, "started"));
     struct go_program *go = is_as_recorded ? go_open(g->program, 0) : NULL;

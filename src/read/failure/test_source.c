@@ -9,7 +9,7 @@
 #include "store/source_digests.h"
 #include "syntax/scan.h"
 #include "util/alloc.h"
-#include "util/consulted.h"
+#include "util/basis.h"
 #include "util/search.h"
 #include "util/text.h"
 #include "util/textfile.h"
@@ -65,7 +65,7 @@ char *sources_text(const struct sources *s, const char *directory, const char *n
 {
     struct stat st;
     char *path = xasprintf("%s/%s", directory, name);
-    consulted_file(path);
+    basis_file(path);
     const bool is_file = !stat(path, &st) && S_ISREG(st.st_mode) && st.st_size <= SOURCE_MOST;
     FILE *in = is_file && (!s->run || is_as_in_run(s->run, path)) ? fopen(path, "re") : NULL;
     const struct source_copy *copy = s->copies ? map_get(s->copies, map_text_key(path)) : NULL;
@@ -127,7 +127,7 @@ static void helpers_open(struct sources *s, const char *folder, const char *pack
 
 static void folder_open(struct sources *s, const char *folder, const char *package)
 {
-    consulted_folder(folder, ".go");
+    basis_folder(folder, ".go");
     DIR *all = opendir(folder);
     for (const struct dirent *entry; all && (entry = readdir(all));)
         helpers_open(s, folder, package, entry->d_name);

@@ -160,6 +160,5 @@ void generic_records_free(struct derived_record *record, size_t records);
 /* generic_stored.c. Makes the pass unless the run has had it. True: the run has new records or doubts. */
 bool generic_read(struct store *s);
 bool generic_doubts(struct store *s, unsigned *doubts); /* false: the run has no usable reading */
-bool generic_fact_store(struct store *s, const char *key, const char *value);
 
 #endif

@@ -11,11 +11,6 @@
 #define VERSION "8." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
 #define SCHEMA_FACT "generic_schema"
 
-bool generic_fact_store(struct store *s, const char *key, const char *value)
-{
-    return derived_replace(s, DERIVED_NONE, NULL, 0, key, value, NULL);
-}
-
 static bool facts_store(struct generic *g, struct store *s)
 {
     size_t records = 0;
@@ -23,9 +18,11 @@ static bool facts_store(struct generic *g, struct store *s)
     struct derived_record *record = g->doubts & DOUBTS_OF_ALL ? NULL : generic_records(g, &records);
     snprintf(state, sizeof state, VERSION "%u %zu", g->doubts, g->opaques);
     char *schema = records && json_object_size(g->used_schema) ? json_dumps(g->used_schema, JSON_COMPACT) : NULL;
-    const bool is_stored = (!schema || generic_fact_store(s, SCHEMA_FACT, schema)) &&
-                           (!records || generic_fact_store(s, "index_version", "")) &&
-                           derived_replace(s, DERIVED_GENERIC, record, records, GENERIC_FACT, state, NULL);
+    const struct derived_result result = {
+        .records = {{DERIVED_GENERIC, record, records}},
+        .fact = {{GENERIC_FACT, state}, {SCHEMA_FACT, schema}, {"index_version", records ? "" : NULL}},
+    };
+    const bool is_stored = derived_store(s, &result, NULL);
     generic_records_free(record, records);
     free(schema);
     return is_stored;

@@ -257,9 +257,12 @@ bool plain_text_make(struct plain_text *out, struct store *s, const struct store
 
 bool plain_text_store(const struct plain_text *t, struct store *s, const char *problem, struct drd_error *e)
 {
-    return (!t->records || derived_replace(s, DERIVED_NONE, NULL, 0, "index_version", "", e)) &&
-           (!t->records || derived_replace(s, DERIVED_GENERIC, NULL, 0, GENERIC_FACT, "", e)) &&
-           derived_replace(s, DERIVED_PLAIN_TEXT, t->record, t->records, PLAIN_TEXT_FACT, problem, e);
+    const char *outdated = t->records ? "" : NULL; /* what was read from the encrypted bytes */
+    const struct derived_result result = {
+        .records = {{DERIVED_PLAIN_TEXT, t->record, t->records}, {.kind = t->records ? DERIVED_GENERIC : DERIVED_NONE}},
+        .fact = {{PLAIN_TEXT_FACT, problem}, {"index_version", outdated}, {GENERIC_FACT, outdated}},
+    };
+    return derived_store(s, &result, e);
 }
 
 void plain_text_fini(struct plain_text *t)

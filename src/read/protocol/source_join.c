@@ -271,7 +271,8 @@ static void result_store(struct survey *s, struct store *run, uint64_t digest)
                                                   .position = p->cluster, (const uint8_t *)&row[i], sizeof *row};
     }
     char *text = xasprintf("%d %" PRIx64 " %d %d", VERSION, digest, result.mode, result.state);
-    derived_replace(run, DERIVED_JOIN, record, count, JOIN_FACT, text, NULL);
+    const struct derived_result stored = {.records = {{DERIVED_JOIN, record, count}}, .fact = {{JOIN_FACT, text}}};
+    derived_store(run, &stored, NULL);
     free(text);
     free(record);
     free(row);

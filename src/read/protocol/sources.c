@@ -116,7 +116,7 @@ static bool probes_drop(struct store *s)
 {
     char digest[TEXT_MAX];
     text_number(fact_digest(s, OWN_PROBES_FACT), digest, sizeof digest);
-    return derived_replace(s, DERIVED_NONE, NULL, 0, DROPPED_FACT, digest, NULL);
+    return derived_fact_store(s, DROPPED_FACT, digest);
 }
 
 bool sources_are_joined(struct store *s)

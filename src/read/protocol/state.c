@@ -359,29 +359,15 @@ static struct derived_record *records_sort(const struct derived_record *made, si
     return record;
 }
 
-static bool places_store(const struct pass *p, struct store *s)
+/* The caller frees the text. */
+static char *omissions_text(const struct pass *p)
 {
-    size_t count = p->nodes.places.records;
-    struct derived_record *record = records_sort(p->nodes.places.record, &count);
-    const bool is_stored = !count || derived_replace(s, DERIVED_PLACE, record, count, STATE_PLACES_FACT, "1", NULL);
-    free(record);
-    return is_stored;
-}
-
-static bool guess_store(const struct pass *p, struct store *s)
-{
-    if (!p->watch.has_nodes)
-        return true;
-    char *file = watch_guess_file(p->watch.guess), *omissions;
+    char *text;
     size_t size;
-    FILE *out = xopen_memstream(&omissions, &size);
+    FILE *out = xopen_memstream(&text, &size);
     watch_guess_print_omissions(p->watch.guess, "a part of the entries: ", out);
     fclose(out);
-    const bool is_stored = derived_replace(s, DERIVED_NONE, NULL, 0, WATCH_FILE_FACT, file, NULL) &&
-                           derived_replace(s, DERIVED_NONE, NULL, 0, OMISSIONS_FACT, omissions, NULL);
-    free(omissions);
-    free(file);
-    return is_stored;
+    return text;
 }
 
 static bool results_store(const struct pass *p, struct store *s)
@@ -399,9 +385,22 @@ static bool results_store(const struct pass *p, struct store *s)
     flags |= p->watch.problems && !is_guess ? IS_UNFIT : 0;
     char *summary = xasprintf(VERSION "%u", flags);
     char *warnings = warnings_text(p, s);
-    const bool is_stored = places_store(p, s) && guess_store(p, s) &&
-                           derived_replace(s, DERIVED_NONE, NULL, 0, WARNINGS_FACT, warnings, NULL) &&
-                           derived_replace(s, DERIVED_STATE, record, count, STATE_FACT, summary, NULL);
+    char *file = p->watch.has_nodes ? watch_guess_file(p->watch.guess) : NULL;
+    char *omissions = p->watch.has_nodes ? omissions_text(p) : NULL;
+    size_t places = p->nodes.places.records;
+    struct derived_record *place = records_sort(p->nodes.places.record, &places);
+    const struct derived_result result = {
+        .records = {{DERIVED_STATE, record, count}, {places ? DERIVED_PLACE : DERIVED_NONE, place, places}},
+        .fact = {{STATE_FACT, summary},
+                 {STATE_PLACES_FACT, places ? "1" : NULL},
+                 {WATCH_FILE_FACT, file},
+                 {OMISSIONS_FACT, omissions},
+                 {WARNINGS_FACT, warnings}},
+    };
+    const bool is_stored = derived_store(s, &result, NULL);
+    free(place);
+    free(omissions);
+    free(file);
     free(warnings);
     free(summary);
     free(record);

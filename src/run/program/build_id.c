@@ -14,13 +14,13 @@
 #include <zlib.h>
 
 #include "program/elf_file.h"
-#include "util/consulted.h"
+#include "util/basis.h"
 #include "util/digits.h"
 #include "util/text.h"
 
 bool build_id_read(const char *path, struct build_id *out, struct drd_error *e)
 {
-    consulted_file(path);
+    basis_file(path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return error_set_errno(e, DRD_EXIT_CANNOT, "%s", path);
@@ -39,7 +39,7 @@ bool build_id_read(const char *path, struct build_id *out, struct drd_error *e)
 
 const char *build_id_debug_directory(void)
 {
-    const char *directory = getenv("DRD_DEBUG_DIR");
+    const char *directory = basis_variable("DRD_DEBUG_DIR");
     return directory && *directory ? directory : BUILD_ID_DEBUG;
 }
 
@@ -81,7 +81,7 @@ static bool link_read(const char *file, char *name, size_t size, GElf_Word *chec
 static bool has_checksum(const char *path, GElf_Word checksum)
 {
     struct stat st;
-    consulted_file(path);
+    basis_file(path);
     const int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     if (fd < 0)
         return false;
@@ -94,7 +94,7 @@ static bool has_checksum(const char *path, GElf_Word checksum)
     return is_same;
 }
 
-bool build_id_debug_file_of(const char *path, const char *copy, const struct build_id *id, char *out, size_t size)
+static bool debug_file_search(const char *path, const char *copy, const struct build_id *id, char *out, size_t size)
 {
     if (build_id_debug_file(id, out, size))
         return true;
@@ -116,6 +116,16 @@ bool build_id_debug_file_of(const char *path, const char *copy, const struct bui
             return true;
     }
     return false;
+}
+
+bool build_id_debug_file_of(const char *path, const char *copy, const struct build_id *id, char *out, size_t size)
+{
+    char name[2 * BUILD_ID_MAX + 1 + PATH_MAX];
+    const bool is_found = debug_file_search(path, copy, id, out, size);
+    build_id_text(id, name, sizeof name);
+    text_appendf(name, sizeof name, " %s", path);
+    basis_aid((struct aid){AID_DEBUG, is_found, name});
+    return is_found;
 }
 
 void build_id_text(const struct build_id *id, char *out, size_t size)

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "util/basis.h"
 #include "util/monotonic.h"
 #include "util/text.h"
 #include "util/units.h"
@@ -94,12 +95,15 @@ static void cut_note(const struct allowance *a)
     if (!strstr(cuts.questions, a->question))
         text_appendf(cuts.questions, sizeof cuts.questions, "%s%s", *cuts.questions ? ", " : "", a->question);
     cuts.limit = a->limit;
+    basis_lack();
 }
 
 bool allowance_is_spent(struct allowance *a, uint64_t reading)
 {
-    if (allowance_is_overdue())
+    if (allowance_is_overdue()) {
+        basis_lack();
         return true;
+    }
     if (!a->limit)
         return false;
 

@@ -8,7 +8,6 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "replay/attempts.h"
 #include "replay/linked.h"
 #include "replay/recorded_by.h"
 #include "replay/recorded_file.h"
@@ -17,6 +16,7 @@
 #include "store/origin.h"
 #include "store/pack.h"
 #include "util/alloc.h"
+#include "util/basis.h"
 #include "util/file.h"
 #include "util/text.h"
 
@@ -302,8 +302,7 @@ bool session_check(struct replay *r, struct drd_error *e)
             g--; /* this one once more; the others' files are in the pack as well */
             continue;
         }
-        if (failure.exit_code == DRD_EXIT_CANNOT)
-            attempts_note_refusal(r->process[r->plan.group[g].member[0]].number);
+        basis_lack();
         if ((!r->options.force && !r->options.other_build) || failure.exit_code == DRD_EXIT_FATAL)
             return *e = failure, false;
         session_notice(r, failure.message);

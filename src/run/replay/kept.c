@@ -1,12 +1,16 @@
 /* Stacks that have been read, in the run: table `frame`, docs/dev/trace-format.md. */
+#include <inttypes.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <unistd.h>
 
+#include "replay/improve.h"
 #include "replay/stack.h"
+#include "store/derived.h"
 #include "util/digits.h"
 
-#define TABLE "CREATE TABLE IF NOT EXISTS frame(process INTEGER NOT NULL, sequence INTEGER NOT NULL, depth INTEGER NOT NULL," \
+#define NAME_SIZE 48
+#define COLUMNS "(process INTEGER NOT NULL, sequence INTEGER NOT NULL, depth INTEGER NOT NULL," \
     " function TEXT NOT NULL, file TEXT NOT NULL, line INTEGER NOT NULL, object TEXT NOT NULL, offset INTEGER NOT NULL," \
     " build_id TEXT NOT NULL, note TEXT NOT NULL, PRIMARY KEY(process, sequence, depth)) WITHOUT ROWID"
 
@@ -19,11 +23,6 @@ static sqlite3_stmt *prepare(const struct stack *s, const char *sql)
     sqlite3_bind_int64(st, 1, s->number);
     sqlite3_bind_int64(st, 2, (sqlite3_int64)s->sequence);
     return st;
-}
-
-static bool execute(struct store *s, const char *sql)
-{
-    return sqlite3_exec(store_database(s), sql, NULL, NULL, NULL) == SQLITE_OK;
 }
 
 static int64_t number(struct store *s, const char *sql)
@@ -67,6 +66,18 @@ static void row_read(struct stack *s, sqlite3_stmt *st)
         s->improvable = has_symbols_now(id);
 }
 
+static const char *name_of(const struct stack *s, char out[NAME_SIZE])
+{
+    snprintf(out, NAME_SIZE, "frame_%u_%" PRIx64, s->number, s->sequence);
+    return out;
+}
+
+bool kept_can_improve(const struct stack *s, bool (*has_source)(struct store *s, const char *name))
+{
+    char name[NAME_SIZE];
+    return result_can_improve(s->store, name_of(s, name), has_source);
+}
+
 bool kept_read(struct stack *s)
 {
     sqlite3_stmt *st = prepare(s, "SELECT function, file, line, object, offset, build_id, note FROM frame"
@@ -74,6 +85,7 @@ bool kept_read(struct stack *s)
     while (st && s->frames < FRAMES_MAX && sqlite3_step(st) == SQLITE_ROW)
         row_read(s, st);
     sqlite3_finalize(st);
+    s->improvable |= s->frames && kept_can_improve(s, NULL);
     return s->frames > 0;
 }
 
@@ -106,11 +118,9 @@ static bool row_write(const struct stack *s, size_t depth)
     return ok;
 }
 
-static bool rows_write(struct store *store, const void *stack)
+static bool rows_write(struct store *, const char *, const void *stack)
 {
     const struct stack *s = stack;
-    if (!execute(store, TABLE))
-        return false;
     sqlite3_stmt *st = prepare(s, "DELETE FROM frame WHERE process = ?1 AND sequence = ?2");
     bool ok = st && sqlite3_step(st) == SQLITE_DONE;
     sqlite3_finalize(st);
@@ -123,45 +133,13 @@ bool replay_frames_copy(struct store *s, struct drd_error *e)
 {
     sqlite3 *db = store_database(s);
     bool ok = sqlite3_table_column_metadata(db, "source", "frame", NULL, NULL, NULL, NULL, NULL, NULL) != SQLITE_OK ||
-              sqlite3_exec(db, TABLE "; INSERT INTO main.frame SELECT * FROM source.frame ORDER BY 1, 2, 3", NULL, NULL, NULL) == SQLITE_OK;
+              sqlite3_exec(db, "CREATE TABLE IF NOT EXISTS frame" COLUMNS "; INSERT INTO main.frame SELECT * FROM source.frame ORDER BY 1, 2, 3", NULL, NULL, NULL) == SQLITE_OK;
     return ok || error_set(e, DRD_EXIT_FATAL, "%s: %s", store_path(s), sqlite3_errmsg(db));
-}
-
-/* A run is opened for reading by setting query_only, where its file can be written: that is lifted for so long. A file that
- * cannot be written, or is in use, stays as it is; the stack can be read again. */
-void kept_change(struct store *s, bool (*write)(struct store *s, const void *context), const void *context)
-{
-    if (sqlite3_db_readonly(store_database(s), "main"))
-        return;
-    bool reading = number(s, "PRAGMA query_only") != 0;
-    if (reading)
-        execute(s, "PRAGMA query_only=0");
-    if (execute(s, "SAVEPOINT frame")) {
-        if (!write(s, context))
-            execute(s, "ROLLBACK TO frame");
-        if (!execute(s, "RELEASE frame"))
-            execute(s, "ROLLBACK");
-    }
-    if (reading)
-        execute(s, "PRAGMA query_only=1");
-}
-
-struct fact {
-    const char *key, *value;
-};
-
-static bool fact_write(struct store *s, const void *context)
-{
-    const struct fact *fact = context;
-    return store_fact_set(s, fact->key, fact->value, NULL);
-}
-
-void kept_fact_set(struct store *s, const char *key, const char *value)
-{
-    kept_change(s, fact_write, &(struct fact){key, value});
 }
 
 void kept_write(struct stack *s)
 {
-    kept_change(s->store, rows_write, s);
+    char name[NAME_SIZE];
+    const struct derived_result result = {name_of(s, name), .rows_write = rows_write, .context = s, "frame", COLUMNS};
+    derived_store(s->store, &result, NULL);
 }

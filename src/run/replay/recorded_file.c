@@ -11,14 +11,14 @@
 #include "replay/recorded_by.h"
 #include "store/pack.h"
 #include "trace/handed.h"
-#include "util/consulted.h"
+#include "util/basis.h"
 #include "util/installed.h"
 #include "util/text.h"
 
 bool recorded_file_is_program(const char *path)
 {
     char head[4] = "";
-    consulted_file(path);
+    basis_file(path);
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     if (fd < 0)
         return false;
@@ -53,7 +53,7 @@ bool recorded_file_is_here(struct store *s, const char *path, const struct build
     struct stat st;
     if (id->length)
         return manifest_check_image(NULL, path, id, &(struct drd_error){0});
-    consulted_file(path);
+    basis_file(path);
     if (recorded_file_key(s, path, id, digest))
         return has_digest(path, digest);
 

@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "replay/allowance.h"
-#include "replay/attempts.h"
 #include "replay/confine.h"
 #include "replay/launch.h"
 #include "replay/recorded_by.h"
@@ -19,6 +18,7 @@
 #include "store/origin.h"
 #include "store/redact.h"
 #include "util/alloc.h"
+#include "util/basis.h"
 #include "util/file.h"
 #include "util/installed.h"
 #include "util/processors.h"
@@ -482,9 +482,13 @@ static bool drive(struct replay *r, struct drd_error *e)
         if (departed(r) || at_event(r) || took_too_long(r, &allowance))
             return true;
         int signo = sigtimedwait(&r->taken, NULL, &tick);
-        if (signo > 0 && signo != SIGCHLD)
+        if (signo > 0 && signo != SIGCHLD) {
+            basis_lack();
             return error_set(e, (enum drd_exit)(128 + signo), "interrupted by SIG%s", sigabbrev_np(signo));
+        }
     }
+    if (replay_verdict(r) == DRD_EXIT_DIFFERS || replay_verdict(r) == DRD_EXIT_CANNOT)
+        basis_lack();
     return true;
 }
 
@@ -545,8 +549,11 @@ void session_release_signals(struct replay *r)
 
 bool session_begin(struct replay *r, struct drd_error *e)
 {
-    if (!run_check(r, e) || !confinement_check(r, e) || !stage_init(&r->stage, e))
+    if (!run_check(r, e) || !confinement_check(r, e) || !stage_init(&r->stage, e)) {
+        if (!redact_is(r->store)) /* No machine can replay a redacted run. */
+            basis_lack();
         return false;
+    }
     const bool was_revealed = reveal(r);
     const bool ok = session_check(r, e);
     mask_reveal(r->store, was_revealed);
@@ -557,7 +564,6 @@ bool session_begin(struct replay *r, struct drd_error *e)
 
     session_take_signals(r);
     r->has_begun = true;
-    attempts_note_start();
     return true;
 }
 

@@ -102,8 +102,6 @@ void stack_note_packages(struct stack *s);
 /* kept.c: table `frame` of the run. */
 bool kept_read(struct stack *s);
 void kept_write(struct stack *s);
-/* Calls `write` in a transaction, although the run was opened for reading. Does nothing if the file cannot be written. */
-void kept_change(struct store *s, bool (*write)(struct store *s, const void *context), const void *context);
-void kept_fact_set(struct store *s, const char *key, const char *value); /* in that way */
+bool kept_can_improve(const struct stack *s, bool (*has_source)(struct store *s, const char *name)); /* improve.h */
 
 #endif

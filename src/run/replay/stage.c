@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "trace/slow.h"
-#include "util/consulted.h"
+#include "util/basis.h"
 #include "util/io_error.h"
 #include "util/temporary.h"
 
@@ -106,7 +106,7 @@ bool stage_init(struct stage *stage, struct drd_error *e)
         io_error_note("create a directory in", parent);
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create a directory in %s", parent);
     }
-    consulted_exclude(path);
+    basis_exclude(path);
     memcpy(stage->path, path, sizeof path);
     return own(stage, e);
 }

@@ -11,7 +11,6 @@
 #include "replay/hotspot.h"
 #include "replay/stack.h"
 #include "util/alloc.h"
-#include "util/consulted.h"
 #include "util/cxx_library.h"
 #include "util/text.h"
 
@@ -127,8 +126,8 @@ static Dwfl *modules_open(const struct stack *s)
         Dwfl_Module *m = dwfl_report_elf(dwfl, o->path, o->file, -1, o->base, true);
         void **mine;
         char symbols[4096];
-        if (consulted_has_begun()) /* libdw searches the same places, but does not note them. */
-            build_id_debug_file_of(o->path, o->file, &o->id, symbols, sizeof symbols);
+        /* libdw searches the same places, but does not note them. */
+        build_id_debug_file_of(o->path, o->file, &o->id, symbols, sizeof symbols);
         if (m && dwfl_module_info(m, &mine, NULL, NULL, NULL, NULL, NULL, NULL))
             *mine = o;
     }

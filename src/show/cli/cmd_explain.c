@@ -29,10 +29,11 @@
 #include "store/own_probes.h"
 #include "store/passed.h"
 #include "store/redact.h"
+#include "store/result_cache.h"
 #include "triage/known.h"
 #include "triage/triage.h"
 #include "util/alloc.h"
-#include "util/consulted.h"
+#include "util/basis.h"
 #include "util/installed.h"
 #include "util/monotonic.h"
 #include "util/term.h"
@@ -164,7 +165,7 @@ static bool judged_prove(struct judged *j, struct drd_error *e)
     if (!p)
         return false;
     if (!p->stopped && !proof_keep(j->v.store, p))
-        cmd_warn("%s is not writable, so the results are not saved in it", j->v.path);
+        cmd_warn("the results are not saved in %s: it is not writable, a replay failed, or --probes is given", j->v.path);
     conclusion_add_proof(&j->conclusion, p);
     return true;
 }
@@ -304,34 +305,20 @@ static int run_same_end(struct cmd_context *c)
     return is_alike ? DRD_EXIT_DIFFERS : may_hide ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }
 
-/* drd ls then knows what was found out. */
-static void verdict_keep(struct judged *j, const struct triage_result *result, size_t count)
-{
-    char cache[PATH_MAX], path[PATH_MAX];
-    struct triage_key key;
-    bool is_known = !no_probes && !known && triage_key_store(&key, j->v.store);
-    snprintf(path, sizeof path, "%s", j->v.path);
-    judged_fini(j); /* which may still write to the run */
-    if (!is_known || !triage_cache_default(cache))
-        return;
-    triage_key_fast(&key, path);
-    triage_cache_put(cache, &key, result, count);
-}
-
 /* Such a run seldom has an id, and its path is long. */
 static bool names_passing_run(const struct cmd_context *c)
 {
     return c->argc && text_starts(c->argv[0], PASSED_NAME);
 }
 
-static char *question_make(const struct cmd_context *c, const struct run_view *v)
+#define OPTIONS_TEXT 128
+
+static void options_describe(const struct cmd_context *c, const struct run_view *v, char options[OPTIONS_TEXT])
 {
-    char options[128];
-    snprintf(options, sizeof options, "%d%d%d%d%d%d%d%d %s %d%d%d %d %zu %d%d %.20s", verbose, no_source, no_probes, no_passing,
+    snprintf(options, OPTIONS_TEXT, "%d%d%d%d%d%d%d%d %s %d%d%d %d %zu %d%d %.20s", verbose, no_source, no_probes, no_passing,
              any_failure, ascii, c->json, c->color, lanes, own_probes_is_chosen(), term_screen(), term_utf8(),
              term_width(), verdict_width(), here_has_directory(v->store), here_has_command(v->store),
              names_passing_run(c) ? c->argv[0] : "");
-    return prove_it || known ? NULL : cached_answer_question(v, options);
 }
 
 /* The text of the answer. All of it is kept for the cache, and its parts go to stdout when they are ready. */
@@ -339,7 +326,6 @@ struct answer_text {
     FILE *out;
     char *text;
     size_t length, printed;
-    bool has_obstacle; /* It says that this machine cannot replay the run. */
 };
 
 static void answer_flush(struct answer_text *a)
@@ -370,7 +356,6 @@ static void print_text(const struct cmd_context *c, struct judged *j, struct exp
 
     struct drd_error obstacle = {0};
     const bool replays = here_examine(&x, j->v.store, &obstacle);
-    a->has_obstacle = *obstacle.message;
     x.is_short = !verbose;
     if (names_passing_run(c))
         x.run = c->argv[0];
@@ -417,9 +402,10 @@ static void answer_print(const struct cmd_context *c, struct judged *j, struct a
     fclose(a->out);
 }
 
-/* Prints the answer, caches it, and closes the run. Returns the exit code. */
-static int answer_find(struct cmd_context *c, struct judged *j, bool is_cacheable)
+/* Prints the answer, caches it unless `options` is NULL, and closes the run. Returns the exit code. */
+static int answer_find(struct cmd_context *c, struct judged *j, const char *options)
 {
+    [[gnu::cleanup(basis_end)]] const struct basis basis = basis_begin();
     const struct conclusion_request request = {no_source ? FOR_ACCOUNT : FOR_ANSWER, .omits_passing_run = no_passing,
                                                .is_exhaustive = c->json};
     if (!judged_conclude(j, &request, &c->error))
@@ -431,21 +417,15 @@ static int answer_find(struct cmd_context *c, struct judged *j, bool is_cacheabl
 
     struct answer_text answer = {0};
     answer_print(c, j, &answer);
-    const bool is_final = is_cacheable && cached_answer_is_final(&j->conclusion.verdict, answer.has_obstacle);
 
     const int code = explain_exit(&j->conclusion);
-    char *question = is_final ? question_make(c, &j->v) : NULL; /* The passing run may have been probed meanwhile. */
-    char *path = xstrdup(j->v.path);
     struct triage_result result;
-    triage_judge_briefly(path, j->v.run, &j->conclusion, &result);
-    verdict_keep(j, &result, 1);
-    if (question) {
-        char *files = consulted_text();
-        cached_answer_store(path, question, files, answer.text, code);
-        free(files);
-    }
-    free(path);
-    free(question);
+    triage_judge_briefly(j->v.path, j->v.run, &j->conclusion, &result);
+    if (!no_probes && !known) /* for drd ls */
+        triage_cache_put(result_cache_directory(), j->v.store, basis, &result, 1);
+    if (options)
+        cached_answer_store(&j->v, options, basis, answer.text, code);
+    judged_fini(j);
     free(answer.text);
     return code;
 }
@@ -469,18 +449,15 @@ static int run_explain(struct cmd_context *c)
         return cmd_failed(c);
 
     int code;
-    char *question = question_make(c, &j.v);
-    char *cached = question ? cached_answer_find(&j.v, question, &code) : NULL;
-    if (cached) {
-        fputs(cached, stdout);
-        run_view_close(&j.v);
-    } else {
-        consulted_begin();
-        code = answer_find(c, &j, question != NULL);
-        consulted_end();
-    }
+    char options[OPTIONS_TEXT];
+    options_describe(c, &j.v, options);
+    const bool is_cacheable = !prove_it && !known;
+    char *cached = is_cacheable ? cached_answer_find(&j.v, options, &code) : NULL;
+    if (!cached)
+        return answer_find(c, &j, is_cacheable ? options : NULL);
+    fputs(cached, stdout);
+    run_view_close(&j.v);
     free(cached);
-    free(question);
     return code;
 }
 

@@ -15,6 +15,7 @@
 #include "store/keep.h"
 #include "store/live.h"
 #include "store/passed.h"
+#include "store/result_cache.h"
 #include "store/store.h"
 #include "store/tags.h"
 #include "triage/triage.h"
@@ -110,24 +111,10 @@ static void run_read(struct listed_run *r, struct store *s)
 
 /* ---- what others found out ---- */
 
-/* By path, size and time a verdict is found at once. For its content the run's chunks have to be looked at: worth it
- * for some, not for a thousand that nobody asked about. */
-#define CONTENT_LOOKS 100
-
 static const char *verdict_known(struct listed_run *r, struct store *s, const char *directory)
 {
-    struct triage_key key;
     struct triage_result result;
-    static unsigned looks;
-    if (!directory)
-        return "?";
-    triage_key_fast(&key, r->path);
-    bool found = triage_cache_get(directory, &key, &result, 1);
-    if (!found && looks < CONTENT_LOOKS && !access(directory, R_OK)) {
-        looks++;
-        found = triage_key_store(&key, s) && triage_cache_find(directory, &key, &result, 1);
-    }
-    if (!found)
+    if (!triage_cache_get_brief(directory, s, &result))
         return "?";
     snprintf(r->fingerprint, sizeof r->fingerprint, "%s", result.fingerprint);
     snprintf(r->word, sizeof r->word, "%.15s", result.word);
@@ -330,8 +317,7 @@ static bool runs_find(struct cmd_context *c, struct triage *t)
 
 static size_t runs_look(struct listed_run *run, const struct triage *t, const struct tags_entry *tag, size_t tags)
 {
-    char standard[PATH_MAX];
-    const char *directory = cache ? cache : triage_cache_default(standard) ? standard : NULL;
+    const char *directory = cache ?: result_cache_directory();
     size_t kept = 0;
     for (size_t i = 0; i < t->runs; i++) {
         struct listed_run *r = &run[kept];

@@ -180,8 +180,8 @@ static bool facts_read(struct probe_request *r, struct drd_error *e)
     if (!is_read && (!is_usable || !probe_has_file(r, PROBE_NEEDS_LINK, NULL)))
         missing_program_blame(r, e);
     if (is_read && derived_is_temporary(r->store))
-        is_read =
-            error_set(e, DRD_EXIT_CANNOT, "%s is not writable, so it cannot keep the facts", store_path(r->store));
+        is_read = error_set(e, DRD_EXIT_CANNOT, "%s is not writable, or a replay failed, so it cannot keep the facts",
+                            store_path(r->store));
     progress_finish(&bar);
     free(text);
     if (is_read && !s.nodes)

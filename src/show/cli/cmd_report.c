@@ -19,12 +19,10 @@
 #include "question/first_question.h"
 #include "page/html.h"
 #include "report/diff_logs.h"
-#include "store/own_probes.h"
 #include "store/passed.h"
 #include "store/redact.h"
 #include "util/alloc.h"
-#include "util/consulted.h"
-#include "util/io_error.h"
+#include "util/basis.h"
 #include "util/term.h"
 #include "util/text.h"
 #include "views/run_view.h"
@@ -284,8 +282,8 @@ static bool sides_compare(struct side side[2], struct report *r, struct comparis
 
 /* --- the command --- */
 
-/* The caller frees the answer. `is_final`: another attempt would give the same. */
-static char *sides_read(struct side *side, size_t sides, bool *is_final, struct drd_error *e)
+/* The caller frees the answer. */
+static char *sides_read(struct side *side, size_t sides, struct drd_error *e)
 {
     struct comparison both = {0};
     struct report *r = xcalloc(1, sizeof *r);
@@ -301,9 +299,6 @@ static char *sides_read(struct side *side, size_t sides, bool *is_final, struct 
         good = side_draw(&side[i], &r->run[i], SCENE_DRAWN / sides, e);
     char *answer = good ? answer_make(r, e) : NULL;
 
-    conclusion_cuts_note(&side->conclusion.verdict); /* The page has asked questions of its own. */
-    *is_final =
-        answer && cached_answer_is_final(&side->conclusion.verdict, *side->obstacle.message) && !io_error_is_pending();
     comparison_fini(&both);
     for (size_t i = 0; i < sides; i++)
         side_fini(&side[i], &r->run[i]);
@@ -311,40 +306,22 @@ static char *sides_read(struct side *side, size_t sides, bool *is_final, struct 
     return answer;
 }
 
-/* NULL: the page is not cached. Such an answer would depend on the file of a second run. */
-static char *question_make(struct side *side, size_t sides)
-{
-    char *text = xasprintf("report %" PRIu64 " %d%d%d%d%d %s", options.max_size, options.no_source,
-                           own_probes_is_chosen(), term_utf8(), here_has_directory(side->view.store),
-                           here_has_command(side->view.store), side_name(side));
-    char *question = sides == 1 ? cached_answer_question(&side->view, text) : NULL;
-    free(text);
-    return question;
-}
-
-/* Closes the first run, if it stores the answer. */
+/* A page of two runs is not cached. */
 static char *answer_get(struct side *side, size_t sides, struct drd_error *e)
 {
-    char *question = question_make(side, sides);
-    char *answer = question ? cached_answer_find(&side->view, question, &(int){0}) : NULL;
-    free(question);
-    if (answer)
-        return answer;
+    if (sides > 1)
+        return sides_read(side, sides, e);
 
-    bool is_final;
-    consulted_begin();
-    answer = sides_read(side, sides, &is_final, e);
-    question = is_final ? question_make(side, sides) : NULL; /* The passing run may have been probed meanwhile. */
-    if (question) {
-        char *path = xstrdup(side->view.path);
-        char *files = consulted_text();
-        run_view_close(&side->view);
-        cached_answer_store(path, question, files, answer, DRD_EXIT_OK);
-        free(files);
-        free(path);
+    [[gnu::cleanup(basis_end)]] const struct basis basis = basis_begin();
+    char *text = xasprintf("report %" PRIu64 " %d%d%d%d %s", options.max_size, options.no_source, term_utf8(),
+                           here_has_directory(side->view.store), here_has_command(side->view.store), side_name(side));
+    char *answer = cached_answer_find(&side->view, text, &(int){0});
+    if (!answer) {
+        answer = sides_read(side, sides, e);
+        if (answer)
+            cached_answer_store(&side->view, text, basis, answer, DRD_EXIT_OK);
     }
-    consulted_end();
-    free(question);
+    free(text);
     return answer;
 }
 

@@ -11,6 +11,7 @@
 #include "doc/draw.h"
 #include "doc/fold.h"
 #include "store/refs.h"
+#include "store/result_cache.h"
 #include "triage/known.h"
 #include "triage/triage.h"
 #include "util/processors.h"
@@ -58,9 +59,8 @@ static bool select_group(struct triage *t, const char *value, struct drd_error *
 
 static bool judge(struct triage *t, struct drd_error *e)
 {
-    char standard[PATH_MAX];
     struct progress bar = { .what = "explaining" };
-    const char *kept = no_cache ? NULL : cache ? cache : triage_cache_default(standard) ? standard : NULL;
+    const char *kept = no_cache ? NULL : cache ?: result_cache_directory();
     unsigned workers = jobs > 0 ? (unsigned)(jobs < 64 ? jobs : 64) : processors_usable();
     /* If a copy fails, the run is reported as unreadable. */
     for (size_t i = 0; i < t->runs; i++)

@@ -8,10 +8,12 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <unistd.h>
 
+#include "util/basis.h"
 #include "util/io_error.h"
 
 /* Any other error says something about the file, and the caller decides what that means. */
@@ -61,6 +63,13 @@ static void descriptor_failed(const char *verb, int fd)
         io_error_note(verb, has_path ? path : "a file");
 }
 
+/* Most callers go on without the mapping or the process. */
+static void room_failed(void)
+{
+    if (errno == ENOMEM || errno == EAGAIN)
+        basis_lack();
+}
+
 /* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are types and lists. */
 #define DECLARE(name)                                                                                                  \
     __typeof__(name) real_##name __asm__("__real_" #name);                                                             \
@@ -93,6 +102,9 @@ WATCH(ssize_t, write, (int fd, const void *data, size_t size), (fd, data, size),
 WATCH(ssize_t, pwrite, (int fd, const void *data, size_t size, off_t at), (fd, data, size, at), -1,
       descriptor_failed("write", fd))
 WATCH(int, ftruncate, (int fd, off_t size), (fd, size), -1, descriptor_failed("write", fd))
+WATCH(void *, mmap, (void *at, size_t size, int rights, int flags, int fd, off_t offset),
+      (at, size, rights, flags, fd, offset), MAP_FAILED, room_failed())
+WATCH(pid_t, fork, (void), (), -1, room_failed())
 
 DECLARE(open);
 

@@ -44,7 +44,8 @@ void verdicts_keep(bool is_interrupted)
     fflush(NULL);
     if (!own_probes_is_chosen() && !states_option_is_set(NULL)) { /* drd ls has neither option. */
         own_probes_forget();
-        triage_cache_put_brief(judged.word, results, judged.count);
+        for (size_t i = 0; i < judged.count; i++)
+            triage_cache_put_brief(judged.word[i], &results[i]);
         if (unjudged.count && !is_interrupted)
             triage_cache_fill(unjudged.word, unjudged.count);
     }

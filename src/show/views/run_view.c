@@ -12,6 +12,7 @@
 #include "runner/typed.h"
 #include "simulate/environment.h"
 #include "source/noting.h"
+#include "store/derived.h"
 #include "views/context.h"
 #include "conclude/conclude.h"
 #include "conclude/probing.h"
@@ -100,7 +101,7 @@ static bool make_rows(struct run_view *v, struct drd_error *e)
 /* Rows can be put into the file: it is finished, ours to write, and holds what they are made of. */
 static bool can_keep_rows(struct run_view *v)
 {
-    return !store_is_unfinished(v->store) && !access(v->path, W_OK) && store_has(v->store, STORE_STREAMS);
+    return !store_is_unfinished(v->store) && !derived_is_temporary(v->store) && store_has(v->store, STORE_STREAMS);
 }
 
 bool run_view_index(struct run_view *v, struct drd_error *e)

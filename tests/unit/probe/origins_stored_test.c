@@ -5,6 +5,7 @@
 
 #include "lib/check.h"
 #include "probe/origins_stored.h"
+#include "store/derived.h"
 #include "util/temporary.h"
 
 static const struct store_process process = {.number = 1, .events = 100};
@@ -127,7 +128,7 @@ static void a_span_serves_only_its_events_and_its_maker(void **state)
     assert_false(is_served(s, (struct origins_span){&process, "another maker", 10, .until = 50}));
 
     span_write(s, span_of(20, 90), false);
-    origins_stored_drop(s);
+    assert_true(derived_store(s, &(struct derived_result){.rows_write = origins_stored_drop}, NULL));
     assert_false(is_served(s, span_of(30, 40)));
     store_close(s);
     temporary_tree_remove(directory);
