@@ -93,7 +93,7 @@ static const struct arrow {
                 "simulate store"},
     {"clients", "verdict history code values tracer flow store"},
     {"clues", "promise account stall verdict raft incident failure protocol store trace"},
-    {"question", "clients program promise account stall cause verdict why copies flow replay store"},
+    {"question", "source clients program promise account stall cause verdict why copies flow replay store"},
     {"proof", "fingerprint verdict store"},
     {"conclude",
      "suite steps proof question clients clues promise account hang fingerprint stall cause verdict autopsy raft "

@@ -188,11 +188,11 @@ static bool copies_write(struct store *s, const char *, const void *)
         NULL);
 }
 
-void derived_trial_accept(struct store *s)
+bool derived_trial_accept(struct store *s)
 {
-    if (s->is_on_trial && may_write_file(s) && has_table(s, "temp", "derived"))
-        transaction_run(s, "main", &(struct derived_result){.rows_write = copies_write}, NULL);
+    const bool is_due = s->is_on_trial && may_write_file(s) && has_table(s, "temp", "derived");
     s->is_on_trial = false;
+    return is_due && transaction_run(s, "main", &(struct derived_result){.rows_write = copies_write}, NULL);
 }
 
 struct json_writer *derived_json_begin(struct derived_json *d, const char *head)

@@ -63,7 +63,7 @@ char *derived_aids(struct store *s, const char *name);
 
 /* Begins a trial: later results stay in memory. derived_trial_accept then writes their records and facts after all. */
 void derived_trial_begin(struct store *s);
-void derived_trial_accept(struct store *s);
+bool derived_trial_accept(struct store *s); /* True: the file has got new records. */
 
 /* A result that is one JSON value, after a `head` that may be "". */
 struct derived_json {

@@ -53,6 +53,17 @@ static void texts_copy(struct excerpt *to, const struct excerpt *from)
     to->is_from_checkout = from->is_from_checkout;
 }
 
+/* The answer lists the excerpts in the order in which they were wanted, whichever of them the run had stored. */
+static void move_to_end(struct excerpts *all, struct excerpt *x)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < all->count; i++) {
+        if (all->item[i] != x)
+            all->item[kept++] = all->item[i];
+    }
+    all->item[kept] = x;
+}
+
 struct excerpt *excerpts_want(struct excerpts *all, enum excerpt_role role, const struct replay_frame *place,
                               const struct excerpt_visit *visit)
 {
@@ -79,6 +90,8 @@ struct excerpt *excerpts_want(struct excerpts *all, enum excerpt_role role, cons
         if (of_other_step)
             texts_copy(x, of_other_step);
     }
+    if (!x->is_wanted)
+        move_to_end(all, x);
     x->visit = wanted;
     x->is_wanted = true;
     return x;

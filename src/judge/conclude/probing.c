@@ -5,6 +5,7 @@
 
 #include "fingerprint/fingerprint.h"
 #include "probe/decrypt.h"
+#include "probe/origins_stored.h"
 #include "probe/probe.h"
 #include "protocol/plain_text.h"
 #include "protocol/probed.h"
@@ -340,8 +341,9 @@ static bool facts_replace(struct conclusion *c, const struct probe_request *r)
     const bool is_applied = facts_read(c, r);
     struct raft_model *m =
         is_applied ? raft_read(&(struct raft_reading){r->store, r->process, .processes = r->processes}, NULL) : NULL;
-    if (!is_applied || (m && m->findings))
-        derived_trial_accept(r->store);
+    const bool is_good = !is_applied || (m && m->findings);
+    if (is_good && derived_trial_accept(r->store))
+        derived_store(r->store, &(struct derived_result){.rows_write = origins_stored_drop}, NULL);
     raft_model_destroy(m);
     return is_applied;
 }

@@ -16,7 +16,6 @@
 #include "store/origin.h"
 #include "store/pack.h"
 #include "util/alloc.h"
-#include "util/basis.h"
 #include "util/file.h"
 #include "util/text.h"
 
@@ -302,7 +301,6 @@ bool session_check(struct replay *r, struct drd_error *e)
             g--; /* this one once more; the others' files are in the pack as well */
             continue;
         }
-        basis_lack();
         if ((!r->options.force && !r->options.other_build) || failure.exit_code == DRD_EXIT_FATAL)
             return *e = failure, false;
         session_notice(r, failure.message);

@@ -547,21 +547,25 @@ void session_release_signals(struct replay *r)
     sigaction(SIGCHLD, &r->old_child, NULL);
 }
 
+static bool session_prepare(struct replay *r, struct drd_error *e)
+{
+    if (!run_check(r, e) || !confinement_check(r, e) || !stage_init(&r->stage, e))
+        return false;
+    const bool was_revealed = reveal(r);
+    const bool ok = session_check(r, e);
+    mask_reveal(r->store, was_revealed);
+    if (!ok)
+        stage_fini(&r->stage);
+    return ok;
+}
+
 bool session_begin(struct replay *r, struct drd_error *e)
 {
-    if (!run_check(r, e) || !confinement_check(r, e) || !stage_init(&r->stage, e)) {
+    if (!session_prepare(r, e)) {
         if (!redact_is(r->store)) /* No machine can replay a redacted run. */
             basis_lack();
         return false;
     }
-    const bool was_revealed = reveal(r);
-    const bool ok = session_check(r, e);
-    mask_reveal(r->store, was_revealed);
-    if (!ok) {
-        stage_fini(&r->stage);
-        return false;
-    }
-
     session_take_signals(r);
     r->has_begun = true;
     return true;

@@ -42,7 +42,8 @@ expect 0 "$drd" simulate -o plain.drd -- "$@"
 expect 0 "$drd" triage --no-source plain.drd
 expect 1 "$drd" triage --no-source --probes own.probes plain.drd
 grep -q -e -T01 out || wrong "triage does not apply the file"
-expect 0 "$drd" shrink --jobs 1 -o small.drd plain.drd
+expect 0 "$drd" triage --no-source plain.drd
+expect 0 "$drd" shrink --probes own.probes --jobs 1 -o small.drd plain.drd
 says 1 small.drd .cause.class T01
 expect 1 "$drd" explore --probes own.probes --runs 1 --jobs 1 -- "$@"
 grep -q -e -T01 out || wrong "explore does not apply the file"
@@ -55,6 +56,7 @@ says 1 found.drd .cause.class T01
 grep -v '^    vote' own.probes >drd.probes
 says 1 found.drd '.cause.class != "T01"' true
 rm drd.probes
+says 1 found.drd .cause.class T01 # The edit lost the violation, so the run has kept its own file.
 
 echo 'nod n' >bad.probes
 refuse 129 "*bad.probes:1: unknown heading 'nod'*" "$drd" record --probes bad.probes -o new.drd -- true

@@ -63,7 +63,7 @@ for sanitizer in address:1:heap-use-after-free thread:66:'data race' undefined:1
     holds '.verdict.status == "none" and (.logs.seen | length) == 3'
     cc -g -fsanitize="$sanitizer" -o machine "$probed/machine.c"
     expect 0 "$drd" record -o node.drd -- ./machine 1 lead send
-    "$drd" explain --probes "$probed/machine.probes" node.drd >out || true
+    expect 0 "$drd" probe --file "$probed/machine.probes" node.drd
     expect 0 "$drd" log node.drd
     has 'leads term 1'
 done
