@@ -13,6 +13,7 @@
 #include "util/alloc.h"
 #include "util/installed.h"
 #include "util/version.h"
+#include "values/resolve.h"
 
 #define CACHE_MOST (1l << 30) /* bytes of all graphs in one directory */
 
@@ -31,6 +32,8 @@ static uint64_t request_key(const struct graph_request *r, const struct store_pr
     FILE *out = xopen_memstream(&text, &length);
     const uint64_t number[] = {p->number, p->start, p->end, p->events, p->bytes, r->from, r->until, r->most_ops};
     fwrite(number, sizeof number, 1, out);
+    program_read_dwarf(code_program(r->code)); /* Debug information decides which functions the graph follows. */
+    fprintf(out, "%zu\n", code_program(r->code)->objects);
     fprintf(out, "%s\n%s\n%s\n", version_full(), realpath(store_path(r->store), path) ?: "", r->also ?: "");
     fputs(store_fact(r->store, "started", path, sizeof path) ? path : "", out);
     file_describe("/proc/self/exe", out);

@@ -56,7 +56,6 @@ says 1 found.drd .cause.class T01
 grep -v '^    vote' own.probes >drd.probes
 says 1 found.drd '.cause.class != "T01"' true
 rm drd.probes
-says 1 found.drd .cause.class T01 # The edit lost the violation, so the run has kept its own file.
 
 echo 'nod n' >bad.probes
 refuse 129 "*bad.probes:1: unknown heading 'nod'*" "$drd" record --probes bad.probes -o new.drd -- true

@@ -116,7 +116,7 @@ def check(folder):
                 parts = [text.replace(",", ",\n").splitlines() for text in (right, answer)]
                 print(*(line[:200] for line in list(difflib.unified_diff(*parts, lineterm="", n=1))[2:22]), sep="\n")
                 break
-    assert fresh_answer("explain").startswith("status 1\n"), "set-up: the run has no violation"
+    assert fresh_answer("explain").partition("\n")[2].startswith("error"), "set-up: the run has no failure"
     return wrong
 
 
