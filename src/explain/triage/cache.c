@@ -9,7 +9,8 @@
 #include "store/result_cache.h"
 
 #define OF_TRIAGE "triage"
-#define OF_SEARCH "search" /* A search judges with its own options and shortcuts, so only drd ls uses this result. */
+#define OF_OTHERS                                                                                                      \
+    "brief" /* Other commands judge without aliases, or with shortcuts, so only drd ls uses this result. */
 
 static void terminate(struct triage_result *r)
 {
@@ -73,7 +74,7 @@ size_t triage_cache_get(const char *cache, struct store *run, struct triage_resu
 bool triage_cache_get_brief(const char *cache, struct store *run, struct triage_result *out)
 {
     const struct result_key key = result_key_of(cache, run);
-    return results_get(&key, OF_TRIAGE, out, 1) || results_get(&key, OF_SEARCH, out, 1);
+    return results_get(&key, OF_TRIAGE, out, 1) || results_get(&key, OF_OTHERS, out, 1);
 }
 
 void triage_cache_put(const char *cache, struct store *run, struct basis basis, const struct triage_result *result,
@@ -84,14 +85,19 @@ void triage_cache_put(const char *cache, struct store *run, struct basis basis, 
         result_cache_put(&key, OF_TRIAGE, basis, result, count * sizeof *result);
 }
 
+void triage_cache_put_listed(struct store *run, struct basis basis, const struct triage_result *result)
+{
+    const struct result_key key = result_key_of(result_cache_directory(), run);
+    if (*result->word)
+        result_cache_put(&key, OF_OTHERS, basis, result, sizeof *result);
+}
+
 /* The worker's inputs are gone with it. The entry only repeats what the search has printed. */
 void triage_cache_put_brief(const char *path, const struct triage_result *result)
 {
     assert(*result->fingerprint);
     struct store *run = result->is_complete ? store_open(path, STORE_READ, &(struct drd_error){}) : NULL;
-    if (!run)
-        return;
-    const struct result_key key = result_key_of(result_cache_directory(), run);
-    result_cache_put(&key, OF_SEARCH, basis_now(), result, sizeof *result);
+    if (run)
+        triage_cache_put_listed(run, basis_now(), result);
     store_close(run);
 }

@@ -68,6 +68,7 @@ struct judged {
     const struct failure_item *item; /* the message of the failure in `out`; NULL: it has none */
     struct triage_result *out;
     const struct triage_watch *watcher; /* NULL: none */
+    bool is_brief;                      /* The result needs no aliases. */
 };
 
 static void broken(struct triage_result *out, const char *why)
@@ -136,7 +137,7 @@ static void fingerprint_tell(struct judged *j, const struct run *run)
     if (!f->algorithm)
         return;
     fingerprint_take_over(out, f);
-    if (out->is_brief)
+    if (j->is_brief)
         return;
 
     aliases_find(j->conclusion, run);
@@ -739,6 +740,5 @@ void triage_judge_read(const char *path, const struct run *run, struct conclusio
 void triage_judge_briefly(const char *path, const struct run *run, struct conclusion *conclusion, struct triage_result *out)
 {
     memset(out, 0, sizeof *out);
-    out->is_brief = true;
-    conclusion_tell(&(struct judged){run, conclusion, .out = out}, path, false);
+    conclusion_tell(&(struct judged){run, conclusion, .out = out, .is_brief = true}, path, false);
 }

@@ -275,8 +275,9 @@ bool triage_locate(struct triage *t, unsigned jobs, const char *cache, struct dr
 /* cache.c. `cache` is a directory for store/result_cache.h, or NULL. */
 size_t triage_cache_get(const char *cache, struct store *run, struct triage_result out[TRIAGE_FAILURES]); /* how many */
 void triage_cache_put(const char *cache, struct store *run, struct basis basis, const struct triage_result *result, size_t count);
-/* For drd ls: the run's first result, which may be that of the search that made the run. */
+/* For drd ls: the run's first result, which may be that of drd explain, or of the search that made the run. */
 bool triage_cache_get_brief(const char *cache, struct store *run, struct triage_result *out);
+void triage_cache_put_listed(struct store *run, struct basis basis, const struct triage_result *result);
 void triage_cache_put_brief(const char *path, const struct triage_result *result);
 
 /* markdown.c: explains the smallest run of the first new groups, for triage_markdown. That replays them. */

@@ -29,7 +29,6 @@
 #include "store/own_probes.h"
 #include "store/passed.h"
 #include "store/redact.h"
-#include "store/result_cache.h"
 #include "triage/known.h"
 #include "triage/triage.h"
 #include "util/alloc.h"
@@ -422,7 +421,7 @@ static int answer_find(struct cmd_context *c, struct judged *j, const char *opti
     struct triage_result result;
     triage_judge_briefly(j->v.path, j->v.run, &j->conclusion, &result);
     if (!no_probes && !known) /* for drd ls */
-        triage_cache_put(result_cache_directory(), j->v.store, basis, &result, 1);
+        triage_cache_put_listed(j->v.store, basis, &result);
     if (options)
         cached_answer_store(&j->v, options, basis, answer.text, code);
     judged_fini(j);
