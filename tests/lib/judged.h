@@ -5,9 +5,7 @@
 #include "conclude/conclude.h"
 
 struct judged {
-    struct store *store;
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run;
     struct conclusion conclusion;
 };
 

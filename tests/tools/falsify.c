@@ -99,21 +99,21 @@ static int falsify_process(struct store *s, const struct store_process *p, struc
 
 /* The first chunk of one process is the dictionary for the first chunks of the others. Store those without it, so that
  * it can be changed. */
-static bool detach_first_chunks(struct store *s, const struct store_process *process, size_t count, struct drd_error *e)
+static bool detach_first_chunks(const struct run *run, struct drd_error *e)
 {
     struct first_chunk {
         struct chunk_row row;
         struct buffer records;
         int found;
-    } *first = calloc(count, sizeof *first);
+    } *first = calloc(run->processes, sizeof *first);
     bool ok = first;
-    for (size_t i = 0; ok && i < count; i++) {
-        first[i].found = chunk_load(s, process[i].number, 0, false, &first[i].row, &first[i].records, e);
+    for (size_t i = 0; ok && i < run->processes; i++) {
+        first[i].found = chunk_load(run->store, run->process[i].number, 0, false, &first[i].row, &first[i].records, e);
         ok = first[i].found >= 0;
     }
 
-    for (size_t i = 0; first && i < count; i++) {
-        ok = ok && (first[i].found != 1 || write_back(s, &first[i].row, &first[i].records, e));
+    for (size_t i = 0; first && i < run->processes; i++) {
+        ok = ok && (first[i].found != 1 || write_back(run->store, &first[i].row, &first[i].records, e));
         free(first[i].records.data);
     }
     free(first);
@@ -126,7 +126,7 @@ static int falsify(struct store *s, const char *node, struct search *search, str
     size_t count;
     if (!store_processes(s, &process, &count, e))
         return -1;
-    int done = detach_first_chunks(s, process, count, e) ? 0 : -1;
+    int done = detach_first_chunks(run_of(s, e), e) ? 0 : -1;
     for (size_t i = 0; i < count; i++) {
         if (!done && !strcmp(process[i].node, node))
             done = falsify_process(s, &process[i], search, e);

@@ -124,9 +124,7 @@ static bool graph_verify(const struct graph *g, struct graph_request r, struct d
 
     r.tap = tap;
     struct graph *tapped = graph_make(&r, e);
-    struct tracer *t =
-        tapped ? tracer_open(r.store, r.process, r.processes, &(struct tracer_options){r.number, .goes_back = true}, e)
-               : NULL;
+    struct tracer *t = tapped ? tracer_open(r.run, &(struct tracer_options){r.number, .goes_back = true}, e) : NULL;
     bool ok = t;
     for (size_t i = 0; ok && i < r.taps; i++)
         ok = sample_verify(t, sample[i], &tapped->tap[i], e);
@@ -139,21 +137,19 @@ static bool graph_verify(const struct graph *g, struct graph_request r, struct d
 
 static bool request_read(struct graph_request *r, char **word, struct drd_error *e)
 {
-    const struct store_process *all;
-    r->store = store_open(word[0], STORE_READ, e);
-    if (!r->store || !store_processes(r->store, &all, &r->processes, e))
+    r->run = run_open(word[0], e);
+    if (!r->run)
         return false;
-    r->process = all;
     r->number = strtoul(word[1], NULL, 10);
-    if (!r->number && !event_find(r->store, word[1], &r->number, &r->until, e))
+    if (!r->number && !event_find(r->run->store, word[1], &r->number, &r->until, e))
         return false;
-    r->code = code_open(r->store, all, r->processes, r->number, NULL, e);
+    r->code = code_open(r->run, r->number, NULL, e);
     if (!r->code)
         return false;
 
     const long from = word[2] ? strtol(word[2], NULL, 10) : 0;
-    r->until =
-        word[2] && word[3] ? strtoul(word[3], NULL, 10) : store_process_find(all, r->processes, r->number)->events;
+    r->until = word[2] && word[3] ? strtoul(word[3], NULL, 10)
+                                  : store_process_find(r->run->process, r->run->processes, r->number)->events;
     r->from = from >= 0 ? from : MAX((long)r->until + from, 0);
     return true;
 }
@@ -180,6 +176,6 @@ int main(int argc, char **argv)
         fprintf(stderr, "%s\n", e.message);
     graph_free(g);
     code_close(r.code);
-    store_close(r.store);
+    store_close(r.run->store);
     return !ok;
 }

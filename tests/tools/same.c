@@ -18,7 +18,7 @@ struct bytes {
     uint64_t size;
 };
 
-struct run {
+struct recording {
     struct bytes *stream; /* by place in the list of processes */
     struct store_process *process;
     size_t count;
@@ -34,7 +34,7 @@ static bool stream_load(struct store *s, uint32_t process, struct bytes *b, stru
     return ok;
 }
 
-static bool run_load(const char *path, struct run *r)
+static bool run_load(const char *path, struct recording *r)
 {
     struct drd_error e = {0};
     struct store *s = store_open(path, STORE_READ, &e);
@@ -48,7 +48,7 @@ static bool run_load(const char *path, struct run *r)
     return ok;
 }
 
-static void run_free(struct run *r)
+static void run_free(struct recording *r)
 {
     for (size_t i = 0; i < r->count; i++) {
         if (r->stream[i].at)
@@ -147,7 +147,7 @@ static uint64_t parting_time(const struct parting *p)
     return p->a.time < p->b.time ? p->a.time : p->b.time;
 }
 
-static void parting_tell(const char *path, const struct run *a, const struct run *b, const struct parting *p)
+static void parting_tell(const char *path, const struct recording *a, const struct recording *b, const struct parting *p)
 {
     char mine[256], theirs[256];
     event_name(&a->process[p->process], p->a.sequence, mine, sizeof mine);
@@ -157,7 +157,7 @@ static void parting_tell(const char *path, const struct run *a, const struct run
 }
 
 /* Of the streams that differ the one that does so first; the others follow from it. */
-static bool compare(const char *path, const struct run *a, const struct run *b)
+static bool compare(const char *path, const struct recording *a, const struct recording *b)
 {
     struct parting first = {0}, p = {0};
     bool same = a->count == b->count, found = false;
@@ -185,12 +185,12 @@ int main(int argc, char **argv)
         nodes_only = true;
         argc--, argv++;
     }
-    struct run a = {0};
+    struct recording a = {0};
     int status = 0;
     if (argc < 3 || !run_load(argv[1], &a))
         return 2;
     for (int i = 2; i < argc && status < 2; i++) {
-        struct run b = {0};
+        struct recording b = {0};
         if (!run_load(argv[i], &b))
             status = 2;
         else if (!compare(argv[i], &a, &b))

@@ -296,7 +296,7 @@ int main(int argc, char **argv)
     if (!s || !store_processes(s, &process, &count, &error) ||
         !event_find(s, argv[3], &options.process, &event, &error))
         must(NULL);
-    struct tracer *t = tracer_open(s, process, count, &options, &error);
+    struct tracer *t = tracer_open(&(struct run){s, process, count}, &options, &error);
     must(t ? tracer_stopped(t) : NULL);
     const int status = trace(t, argv[1], event);
     tracer_close(t);

@@ -54,13 +54,12 @@ static bool find_in(const struct store_process *list, size_t count, const char *
 
 bool event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence, struct drd_error *e)
 {
-    const struct store_process *list;
-    size_t count;
+    const struct run *run = run_of(s, e);
     uint64_t number;
     const char *at = strrchr(name, '@');
     if (!at || at == name || !text_decimal(at + 1, &number))
         return error_set(e, DRD_EXIT_FATAL, "%s: not an event; expected NODE@NUMBER, such as n2@4711", name);
-    if (!store_processes(s, &list, &count, e))
+    if (!run)
         return false;
-    return find_in(list, count, name, (size_t)(at - name), number, process, sequence, e);
+    return find_in(run->process, run->processes, name, (size_t)(at - name), number, process, sequence, e);
 }

@@ -3,7 +3,11 @@
 #ifndef DRD_STORE_RUN_H
 #define DRD_STORE_RUN_H
 
-#include "store/store.h"
+#include <stddef.h>
+
+struct drd_error;
+struct store;
+struct store_process;
 
 struct run {
     struct store *store;

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "store/run.h"
 #include "trace/reader.h"
 #include "util/error.h"
 

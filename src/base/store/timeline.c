@@ -9,7 +9,6 @@
 
 #include "store/causal.h"
 #include "store/internal.h"
-#include "store/run.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/heap.h"

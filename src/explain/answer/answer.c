@@ -162,11 +162,11 @@ static void places_read(struct explanation *x, struct verdict *v, const struct r
     wait_rows_make(x);
 
     if (may_read)
-        excerpts_complete(&v->excerpts, run->store, run->process, run->processes);
+        excerpts_complete(&v->excerpts, run);
     if (caller)
         cause_caller_settle(cause, caller);
     if (callers_want(&v->excerpts) && may_read)
-        excerpts_complete(&v->excerpts, run->store, run->process, run->processes);
+        excerpts_complete(&v->excerpts, run);
     repeats_drop(&x->failure);
 }
 
@@ -221,7 +221,7 @@ void explanation_add_lead(struct conclusion *c, const struct run *run)
     assert(!states_are_verdict(v));
     if (v->states && v->states->count && !v->exhaustion) {
         difference_want(v);
-        excerpts_complete(&v->excerpts, run->store, run->process, run->processes);
+        excerpts_complete(&v->excerpts, run);
     }
     cuts_read(v);
 }

@@ -113,8 +113,7 @@ static void frames_read(struct repeat_row *row, const struct run *run)
     struct drd_error ignored = {0};
     char note[256];
     size_t frames = 0;
-    replay_frames(run->store, run->process, run->processes, row->at.process, row->at.sequence, frame, FRAMES_MAX,
-                  &frames, note, &ignored);
+    replay_frames(run, row->at.process, row->at.sequence, frame, FRAMES_MAX, &frames, note, &ignored);
     for (size_t i = 0; i < frames && row->frames < REPEAT_FRAMES; i++) {
         if (frame[i].line && !frame_is_of_system(&frame[i]))
             row->frame[row->frames++] = frame[i];

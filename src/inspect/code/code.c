@@ -43,33 +43,31 @@ static bool code_prepare(struct code *c, struct drd_error *e)
                      c->images ? text_base_name(c->image->path) : "the program");
 }
 
-struct code *code_open(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
-                       const char *also, struct drd_error *e)
+struct code *code_open(const struct run *run, uint32_t process, const char *also, struct drd_error *e)
 {
     struct code *c = xmalloc(sizeof *c);
-    *c = (struct code){.store = s, .process = process};
+    *c = (struct code){.store = run->store, .process = process};
     c->also = also ? code_intern(c, also, strlen(also)) : NULL;
-    if (images_find(c, processes, count, e) && code_prepare(c, e))
+    if (images_find(c, run, e) && code_prepare(c, e))
         return c;
     code_close(c);
     return NULL;
 }
 
-bool code_can_follow(struct store *s, const struct store_process *processes, size_t count, uint32_t process)
+bool code_can_follow(const struct run *run, uint32_t process)
 {
-    if (!store_has(s, STORE_STREAMS))
+    if (!store_has(run->store, STORE_STREAMS))
         return false;
-    struct code *c = code_open(s, processes, count, process, NULL, &(struct drd_error){0});
+    struct code *c = code_open(run, process, NULL, &(struct drd_error){0});
     const bool is_open = c != NULL;
     code_close(c);
     return is_open;
 }
 
-const char *code_interpreted_language(struct store *s, const struct store_process *processes, size_t count,
-                                      uint32_t process)
+const char *code_interpreted_language(const struct run *run, uint32_t process)
 {
-    struct code *c = xmemdup(&(struct code){.store = s, .process = process}, sizeof *c);
-    const char *language = images_find(c, processes, count, &(struct drd_error){0}) ? interpreted_language(c) : NULL;
+    struct code *c = xmemdup(&(struct code){.store = run->store, .process = process}, sizeof *c);
+    const char *language = images_find(c, run, &(struct drd_error){0}) ? interpreted_language(c) : NULL;
     code_close(c);
     return language;
 }

@@ -33,13 +33,11 @@ static inline bool lines_are_equal(const struct code_line *a, const struct code_
 
 /* No tracer may be open. `also` is NULL, or a part of the path of further files to follow. A process without followed
  * code, as of Java or Python, gives DRD_EXIT_CANNOT with the reason. */
-struct code *code_open(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
-                       const char *also, struct drd_error *e);
+struct code *code_open(const struct run *run, uint32_t process, const char *also, struct drd_error *e);
 /* Whether code_open succeeds. It fails for Java, without debug information, or if the program has been rebuilt. */
-bool code_can_follow(struct store *s, const struct store_process *processes, size_t count, uint32_t process);
+bool code_can_follow(const struct run *run, uint32_t process);
 /* The language of a process whose machine code is an interpreter's; else NULL. */
-const char *code_interpreted_language(struct store *s, const struct store_process *processes, size_t count,
-                                      uint32_t process);
+const char *code_interpreted_language(const struct run *run, uint32_t process);
 void code_close(struct code *c); /* accepts NULL */
 
 struct program *code_program(struct code *c);

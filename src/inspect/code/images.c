@@ -181,14 +181,17 @@ static void images_add(struct code *c, const struct tracer_object *file, const c
 }
 
 /* A replay knows where the recorded builds are. It is prepared, and not started. */
-bool images_find(struct code *c, const struct store_process *processes, size_t count, struct drd_error *e)
+bool images_find(struct code *c, const struct run *run, struct drd_error *e)
 {
-    bool *wanted = xcalloc(count + 1, sizeof *wanted);
-    wanted[replay_plan_index(processes, count, c->process)] = true;
+    bool *wanted = xcalloc(run->processes + 1, sizeof *wanted);
+    wanted[replay_plan_index(run->process, run->processes, c->process)] = true;
     const struct replay_options options = {.wanted = wanted, .until_process = c->process, .jobs = 1};
-    struct replay *r = replay_create(c->store, processes, count, &options, e);
-    struct stack s = {
-        .store = c->store, .process = processes, .count = count, .number = c->process, .sequence = UINT64_MAX};
+    struct replay *r = replay_create(run, &options, e);
+    struct stack s = {.store = c->store,
+                      .process = run->process,
+                      .count = run->processes,
+                      .number = c->process,
+                      .sequence = UINT64_MAX};
     bool ok = r && session_begin(r, e);
     if (ok && !r->plan.groups)
         ok = error_set(e, DRD_EXIT_CANNOT, "process %u was not recorded", c->process);

@@ -56,7 +56,7 @@ const char *code_intern(struct code *c, const char *text, size_t length);
 
 /* ---- images.c ---- */
 
-bool images_find(struct code *c, const struct store_process *processes, size_t count, struct drd_error *e);
+bool images_find(struct code *c, const struct run *run, struct drd_error *e);
 void images_close(struct code *c);
 struct code_image *images_at(struct code *c, uint64_t address); /* may be NULL */
 const char *images_import(struct code *c, uint64_t pc);         /* the symbol of a PLT entry, or NULL */

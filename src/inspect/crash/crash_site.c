@@ -96,18 +96,17 @@ static void stack_see(void *context, const struct stack *stack)
         k->site = (struct crash_site){0};
 }
 
-bool crash_site_seek(struct store *s, const struct store_process *process, size_t processes,
-                     const struct store_process *p, int status)
+bool crash_site_seek(const struct run *run, const struct store_process *p, int status)
 {
     struct seeking k = {.status = status};
-    last_output_read(&k.output, s, p, status);
+    last_output_read(&k.output, run->store, p, status);
     /* A replay that fails here may succeed on another machine, so the run stores no failure. */
-    const bool is_seen = replay_frames_visit(s, process, processes, p->number, k.output.event, stack_see, &k);
+    const bool is_seen = replay_frames_visit(run, p->number, k.output.event, stack_see, &k);
     if (is_seen) {
         if (!k.is_stack_full)
-            k.site.statement = statement_read(s, p, &k.site.place);
-        site_store(&k.site, s, p->number);
+            k.site.statement = statement_read(run->store, p, &k.site.place);
+        site_store(&k.site, run->store, p->number);
     }
     last_output_fini(&k.output);
-    return is_seen && k.site.process && !crash_site_is_due(s, p->number);
+    return is_seen && k.site.process && !crash_site_is_due(run->store, p->number);
 }

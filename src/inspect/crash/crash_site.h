@@ -26,8 +26,7 @@ bool crash_site_load(struct crash_site *out, struct store *s, uint32_t process);
 bool crash_site_is_due(struct store *s, uint32_t process); /* None is stored, or a better one can be found now. */
 /* Replays the process, and stores the result in the run. Returns whether crash_site_load gives a site now. An exit has
  * a site only after a fault or an assertion. `status` is as waitpid(2) gives it. */
-bool crash_site_seek(struct store *s, const struct store_process *process, size_t processes,
-                     const struct store_process *p, int status);
+bool crash_site_seek(const struct run *run, const struct store_process *p, int status);
 
 /* ---- placing.c ---- */
 

@@ -127,13 +127,12 @@ static bool go_to_decision(struct debugger *d, struct drd_error *e)
 }
 
 /* Go and Rust print the failure of a test later, and from another thread. */
-static bool go_to_first_stop(struct debugger *d, const struct store_process *processes, size_t count,
-                             struct drd_error *e)
+static bool go_to_first_stop(struct debugger *d, const struct run *run, struct drd_error *e)
 {
     struct failure failure;
     if (d->options.decision)
         return go_to_decision(d, e);
-    if (!failure_read(&failure, d->store, processes, count, NULL))
+    if (!failure_read(&failure, run, NULL))
         return tracer_continue(d->tracer, d->options.event, e) != NULL;
 
     size_t i = 0;
@@ -146,7 +145,7 @@ static bool go_to_first_stop(struct debugger *d, const struct store_process *pro
     return ok;
 }
 
-static bool prepare(struct debugger *d, const struct store_process *processes, size_t count, struct drd_error *e)
+static bool prepare(struct debugger *d, const struct run *run, struct drd_error *e)
 {
     const struct manifest *m = tracer_manifest(d->tracer);
     snprintf(d->program, sizeof d->program, "%s%s", session_root(tracer_replay(d->tracer)) ?: "", m->program);
@@ -157,7 +156,7 @@ static bool prepare(struct debugger *d, const struct store_process *processes, s
         go_symbols_find(d);
 
     tracer_set_echo(d->tracer, d->options.echo);
-    if (!go_to_first_stop(d, processes, count, e))
+    if (!go_to_first_stop(d, run, e))
         return false;
     tracer_set_echo(d->tracer, true);
     return true;
@@ -210,10 +209,9 @@ static bool attend(struct debugger *d, struct drd_error *e)
     return ok;
 }
 
-bool debugger_run(struct store *s, const struct store_process *processes, size_t count,
-                  const struct debugger_options *options, struct drd_error *e)
+bool debugger_run(const struct run *run, const struct debugger_options *options, struct drd_error *e)
 {
-    struct debugger d = {.options = *options, .store = s, .until = TRACER_NO_EVENT, .connection.in = -1};
+    struct debugger d = {.options = *options, .store = run->store, .until = TRACER_NO_EVENT, .connection.in = -1};
     const struct tracer_options tracer = {
         .process = options->process,
         .force = options->force,
@@ -224,10 +222,10 @@ bool debugger_run(struct store *s, const struct store_process *processes, size_t
         .wants_pause = wants_pause,
         .context = &d,
     };
-    d.process = store_process_find(processes, count, options->process);
-    d.tracer = tracer_open(s, processes, count, &tracer, e);
+    d.process = store_process_find(run->process, run->processes, options->process);
+    d.tracer = tracer_open(run, &tracer, e);
 
-    const bool ok = d.tracer && stage_init(&d.directory, e) && prepare(&d, processes, count, e) && attend(&d, e);
+    const bool ok = d.tracer && stage_init(&d.directory, e) && prepare(&d, run, e) && attend(&d, e);
     go_close(d.go);
     stage_fini(&d.directory);
     tracer_close(d.tracer);

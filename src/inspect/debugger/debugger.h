@@ -41,8 +41,7 @@ struct debugger_options {
 
 /* Runs the process to its event, to the failure that the event reports, or to the decision, and serves one client until
  * it leaves. */
-bool debugger_run(struct store *s, const struct store_process *processes, size_t count,
-                  const struct debugger_options *options, struct drd_error *e);
+bool debugger_run(const struct run *run, const struct debugger_options *options, struct drd_error *e);
 
 #define PACKET_MOST 0x20000
 

@@ -15,7 +15,7 @@ struct inspector *field_replay_open(const struct field_scope *scope, bool goes_b
     };
     if (!field_budget_spend(scope->budget, BUDGET_PER_REPLAY + scope->until))
         return NULL;
-    return inspector_open(run->store, run->process, run->processes, &options, e);
+    return inspector_open(run_of(run->store, NULL), &options, e);
 }
 
 static bool is_allocator(const char *function)

@@ -34,8 +34,8 @@ static uint64_t request_key(const struct graph_request *r, const struct store_pr
     fwrite(number, sizeof number, 1, out);
     program_read_dwarf(code_program(r->code)); /* Debug information decides which functions the graph follows. */
     fprintf(out, "%zu\n", code_program(r->code)->objects);
-    fprintf(out, "%s\n%s\n%s\n", version_full(), realpath(store_path(r->store), path) ?: "", r->also ?: "");
-    fputs(store_fact(r->store, "started", path, sizeof path) ? path : "", out);
+    fprintf(out, "%s\n%s\n%s\n", version_full(), realpath(store_path(r->run->store), path) ?: "", r->also ?: "");
+    fputs(store_fact(r->run->store, "started", path, sizeof path) ? path : "", out);
     file_describe("/proc/self/exe", out);
     file_describe(installed_find("drd_machine", path) ? path : "", out);
     file_describe(p->exe, out);
@@ -50,8 +50,8 @@ static uint64_t request_key(const struct graph_request *r, const struct store_pr
 /* A graph has the program's values, and a secret in it could not be masked. */
 static bool path_make(const struct graph_request *r, char path[PATH_MAX])
 {
-    const struct store_process *p = store_process_find(r->process, r->processes, r->number);
-    if (!r->cache || !p || mask_has_values(r->store) || slow_is_chosen(getenv(SLOW_VARIABLE), "answer"))
+    const struct store_process *p = store_process_find(r->run->process, r->run->processes, r->number);
+    if (!r->cache || !p || mask_has_values(r->run->store) || slow_is_chosen(getenv(SLOW_VARIABLE), "answer"))
         return false;
     return snprintf(path, PATH_MAX, "%s/graph-%016" PRIx64, r->cache, request_key(r, p)) < PATH_MAX;
 }

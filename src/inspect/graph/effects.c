@@ -296,7 +296,7 @@ bool effects_open(struct effects *f, struct machine_link *machine, const struct 
         if (!thread[i].is_running && thread[i].call >= 0)
             pending_add(f, thread[i].number, thread[i].call, thread[i].registers.value);
     }
-    f->stream = stream_open(r->store, r->number, e);
+    f->stream = stream_open(r->run->store, r->number, e);
     return f->stream && stream_seek(f->stream, first->event, e) >= 0;
 }
 

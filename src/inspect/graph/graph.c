@@ -127,7 +127,8 @@ static bool order_give(struct making *m, enum wire_word order)
 /* A process that was killed in a loop has a last stretch without an end. */
 static unsigned pauses_most(const struct making *m)
 {
-    const struct store_process *p = store_process_find(m->request->process, m->request->processes, m->request->number);
+    const struct store_process *p =
+        store_process_find(m->request->run->process, m->request->run->processes, m->request->number);
     return m->stretch.event >= p->events && !trace_is_crash(p->status) ? 1 : PAUSES_MOST;
 }
 
@@ -217,7 +218,7 @@ static bool making_open(struct making *m)
     const struct tracer_options options = {
         .process = r->number, .is_implicit = r->is_implicit, .stops_often = true, .allowance = m->allowance};
     m->machine.code = r->code;
-    m->machine.tracer = tracer_open(r->store, r->process, r->processes, &options, m->error);
+    m->machine.tracer = tracer_open(r->run, &options, m->error);
     if (!m->machine.tracer || !machine_open(&m->machine, m->error))
         return false;
 
@@ -272,9 +273,9 @@ static struct graph *making_try(struct making *m)
 
 struct graph *graph_make(const struct graph_request *r, struct drd_error *e)
 {
-    const struct store_process *p = store_process_find(r->process, r->processes, r->number);
+    const struct store_process *p = store_process_find(r->run->process, r->run->processes, r->number);
     const uint64_t until = MIN(r->until, p ? p->events : 0);
-    const struct allowance allowance = allowance_begin("the deciding line", r->process, r->processes);
+    const struct allowance allowance = allowance_begin("the deciding line", r->run->process, r->run->processes);
     struct graph *g = graph_cache_get(r);
     for (uint64_t from = MIN(r->from, until); !g;) {
         struct making m = {.request = r, .error = e, .allowance = allowance};

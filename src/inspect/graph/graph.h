@@ -64,9 +64,7 @@ struct graph {
 };
 
 struct graph_request {
-    struct store *store;
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run;
     uint32_t number; /* of the process */
     struct code *code;
     const char *also;     /* as given to code_open */

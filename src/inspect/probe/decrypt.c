@@ -32,7 +32,7 @@ static bool text_make(struct decryption *d, struct drd_error *e)
 {
     const struct probe_request *r = d->request;
     plain_text_fini(&d->text);
-    return plain_text_make(&d->text, r->store, r->process, r->processes, d->party, e);
+    return plain_text_make(&d->text, run_of(r->store, NULL), d->party, e);
 }
 
 /* A secret can be masked in the plain text only if its value is known. Here a variable may be missing or renewed, and a
@@ -54,7 +54,7 @@ static bool secrets_check(const struct decryption *d, struct drd_error *e)
         is_safe &= !wanted[i] || !d->party[i].has_outsider;
     }
     const struct replay_options options = {.wanted = wanted, .is_implicit = true};
-    struct replay *replay = is_safe ? replay_create(r->store, r->process, r->processes, &options, e) : NULL;
+    struct replay *replay = is_safe ? replay_create(run_of(r->store, NULL), &options, e) : NULL;
     const bool has_failed = is_safe && !(replay && replay_run(replay, e));
     const int verdict = is_safe && !has_failed ? replay_verdict(replay) : DRD_EXIT_CANNOT;
     is_safe = verdict == DRD_EXIT_OK || verdict == DRD_EXIT_UNKNOWN; /* Only what the processes sent matters. */

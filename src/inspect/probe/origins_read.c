@@ -217,7 +217,7 @@ static bool returns_count(struct reading *r)
     struct origin *const end = span->origins.item + span->origins.count;
     const struct tracer_options options = {span->process->number, .is_implicit = r->run.is_implicit};
     struct drd_error ignored = {0};
-    struct tracer *t = tracer_open(r->run.store, r->run.process, r->run.processes, &options, &ignored);
+    struct tracer *t = tracer_open(run_of(r->run.store, NULL), &options, &ignored);
     bool is_replayed = t != NULL;
     for (struct origin *o = span->origins.item; is_replayed && o < end; o++) {
         if (!lacks_number(o, span->from, span->until))

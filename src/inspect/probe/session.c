@@ -546,7 +546,7 @@ static struct tracer *process_open(struct session *s, const struct store_process
     options.stops_often = c->avoids_hooks;
     if (c->question)
         options.allowance = allowance_begin(c->question, s->run->process, s->run->processes);
-    return tracer_open(s->run->store, s->run->process, s->run->processes, &options, e);
+    return tracer_open(run_of(s->run->store, NULL), &options, e);
 }
 
 /* Leaves s->tracer NULL if the process needs no more work. */

@@ -175,10 +175,10 @@ static bool file_find(struct store *s, const struct store_process *p, const stru
     return source_find(s, item->process, &place, out) == SOURCE_AS_RECORDED;
 }
 
-static void mark_read(struct store *s, const struct store_process *process, size_t count, struct failure_item *item)
+static void mark_read(const struct run *run, struct failure_item *item)
 {
     char path[PATH_MAX];
-    if (!file_find(s, store_process_find(process, count, item->process), item, path))
+    if (!file_find(run->store, store_process_find(run->process, run->processes, item->process), item, path))
         return;
 
     char *text = textfile_read(path, DRD_EXIT_CANNOT, NULL);
@@ -247,26 +247,27 @@ static void statement_take(struct store *s, const struct store_process *p, struc
         item->statement = statement_read(s, p, &place);
 }
 
-bool check_marks_read(struct failure *f, struct store *s, const struct store_process *process, size_t count)
+bool check_marks_read(struct failure *f, const struct run *run)
 {
     if (!f->items)
         return false;
 
-    char *stored = store_fact_text(s, FAILURE_MARKS_FACT);
-    const bool is_final = store_fact(s, FAILURE_MARKS_FACT, NULL, 0) || store_fact(s, FAILURE_GO_CALLS_FACT, NULL, 0);
+    char *stored = store_fact_text(run->store, FAILURE_MARKS_FACT);
+    const bool is_final =
+        store_fact(run->store, FAILURE_MARKS_FACT, NULL, 0) || store_fact(run->store, FAILURE_GO_CALLS_FACT, NULL, 0);
     bool has_marks = false;
     struct failure_item *item;
     for (size_t i = 0; (item = item_at(f, i)); i++) {
-        if (check_needs_mark(process, count, item)) {
+        if (check_needs_mark(run->process, run->processes, item)) {
             item->mark = stored_mark(stored, item, '=');
             item->former_mark = stored_mark(stored, item, '~');
             if (!is_final)
-                mark_read(s, process, count, item);
+                mark_read(run, item);
         }
         if (check_needs_statement(item)) {
             item->statement = (struct statement_mark){stored_mark(stored, item, '+'), stored_mark(stored, item, '#')};
             if (!is_final)
-                statement_take(s, store_process_find(process, count, item->process), item);
+                statement_take(run->store, store_process_find(run->process, run->processes, item->process), item);
         }
         has_marks |= item->mark || item->statement.shape;
     }

@@ -14,7 +14,7 @@ bool check_needs_mark(const struct store_process *process, size_t count, const s
 bool check_needs_statement(const struct failure_item *item);
 /* Sets the mark and the statement of each item that needs them. The run's stored marks come first, and a finished
  * recording gets no others. True if marks were read from this machine's files, and so should be stored. */
-bool check_marks_read(struct failure *f, struct store *s, const struct store_process *process, size_t count);
+bool check_marks_read(struct failure *f, const struct run *run);
 /* The store must not be held. It may be open for reading. */
 void check_marks_store(const struct failure *f, struct store *s);
 

@@ -114,7 +114,7 @@ const char *excerpt_values_text(const struct excerpt_line *line, char out[EXCERP
 /* ---- reading.c ---- */
 
 /* Reads the lines and values that the wanted excerpts lack, and stores them in the run. */
-void excerpts_complete(struct excerpts *all, struct store *s, const struct store_process *process, size_t processes);
+void excerpts_complete(struct excerpts *all, const struct run *run);
 /* The same for a caller whose inspector is open, without storing. It moves the inspector and clears its points. */
 void excerpts_complete_with(struct excerpts *all, struct inspector *in);
 

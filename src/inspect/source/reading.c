@@ -99,14 +99,14 @@ void excerpts_complete_with(struct excerpts *all, struct inspector *in)
     free(chosen);
 }
 
-void excerpts_complete(struct excerpts *all, struct store *s, const struct store_process *process, size_t processes)
+void excerpts_complete(struct excerpts *all, const struct run *run)
 {
-    struct allowance allowance = allowance_begin("the values of variables", process, processes);
-    if (!store_has(s, STORE_STREAMS))
+    struct allowance allowance = allowance_begin("the values of variables", run->process, run->processes);
+    if (!store_has(run->store, STORE_STREAMS))
         return;
 
-    all_lines_read(all, s);
-    for (const struct store_process *p = process; p < process + processes; p++) {
+    all_lines_read(all, run->store);
+    for (const struct store_process *p = run->process; p < run->process + run->processes; p++) {
         size_t first = 0;
         while (first < all->count && !needs_replay(all->item[first], p->number))
             first++;
@@ -115,7 +115,7 @@ void excerpts_complete(struct excerpts *all, struct store *s, const struct store
 
         const struct tracer_options options = {.process = p->number, .is_implicit = true, .allowance = allowance};
         struct drd_error ignored = {0};
-        struct inspector *in = inspector_open(s, process, processes, &options, &ignored);
+        struct inspector *in = inspector_open(run, &options, &ignored);
         if (in)
             excerpts_complete_with(all, in);
         inspector_close(in);
@@ -123,7 +123,7 @@ void excerpts_complete(struct excerpts *all, struct store *s, const struct store
     for (size_t i = 0; i < all->count && !*all->doubt; i++) {
         const struct excerpt *x = all->item[i];
         if (x->is_wanted && (!x->lines || x->is_from_checkout))
-            source_doubt(s, x->visit.process, &x->place, all->doubt);
+            source_doubt(run->store, x->visit.process, &x->place, all->doubt);
     }
-    excerpts_store(all, s);
+    excerpts_store(all, run->store);
 }

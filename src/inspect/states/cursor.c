@@ -117,7 +117,7 @@ struct cursor *cursor_open(struct check *check, const struct store_process *proc
                                            .progress = progress_pass,
                                            .context = c};
     *c = (struct cursor){check, process, .page = xcalloc(PAGES, sizeof *c->page), .age = 1};
-    c->in = inspector_open(run->store, run->process, run->processes, &options, &e);
+    c->in = inspector_open(run_of(run->store, NULL), &options, &e);
     if (!c->in) {
         failure_note(c, e.message);
         interruption_note(c, &e);

@@ -8,17 +8,16 @@
 
 /* ---- opening and closing ---- */
 
-struct inspector *inspector_open(struct store *s, const struct store_process *processes, size_t count,
-                                 const struct tracer_options *options, struct drd_error *e)
+struct inspector *inspector_open(const struct run *run, const struct tracer_options *options, struct drd_error *e)
 {
-    struct tracer *t = tracer_open(s, processes, count, options, e);
+    struct tracer *t = tracer_open(run, options, e);
     if (!t)
         return NULL;
 
     struct inspector *in = xmalloc(sizeof *in);
     const struct tracer_object *program;
-    *in = (struct inspector){.store = s, .number = options->process, .tracer = t, .stop = tracer_stopped(t)};
-    in->begin = store_processes_begin(processes, count);
+    *in = (struct inspector){.store = run->store, .number = options->process, .tracer = t, .stop = tracer_stopped(t)};
+    in->begin = store_processes_begin(run->process, run->processes);
     in->go = tracer_objects(t, &program) ? go_open(program->file, program->base) : NULL;
     if (in->go) {
         in->has_runtime = go_runtime_init(&in->runtime, in->go);

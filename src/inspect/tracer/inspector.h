@@ -45,8 +45,7 @@ struct inspector {
 };
 
 /* Like tracer_open. The options must not allow hooks. */
-struct inspector *inspector_open(struct store *s, const struct store_process *processes, size_t count,
-                                 const struct tracer_options *options, struct drd_error *e);
+struct inspector *inspector_open(const struct run *run, const struct tracer_options *options, struct drd_error *e);
 void inspector_close(struct inspector *in); /* accepts NULL */
 /* Whether tasks and stacks can be read at events too, and not only at hits. */
 bool inspector_knows_tasks(struct inspector *in);

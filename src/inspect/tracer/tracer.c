@@ -478,10 +478,9 @@ void tracer_interrupt(int signo)
         raise(signo);
 }
 
-struct tracer *tracer_open(struct store *s, const struct store_process *processes, size_t count,
-                           const struct tracer_options *options, struct drd_error *e)
+struct tracer *tracer_open(const struct run *run, const struct tracer_options *options, struct drd_error *e)
 {
-    struct tracer *t = interruption ? NULL : resume(s, options);
+    struct tracer *t = interruption ? NULL : resume(run->store, options);
     if (t)
         return t;
     if (interruption) {
@@ -489,13 +488,13 @@ struct tracer *tracer_open(struct store *s, const struct store_process *processe
         error_set(e, (enum drd_exit)(128 + interruption), "interrupted by SIG%s", sigabbrev_np(interruption));
         return NULL;
     }
-    const size_t index = replay_plan_index(processes, count, options->process);
-    if (index >= count)
+    const size_t index = replay_plan_index(run->process, run->processes, options->process);
+    if (index >= run->processes)
         return error_set(e, DRD_EXIT_FATAL, "the run has no process %u", options->process), NULL;
 
     t = xmalloc(sizeof *t);
-    *t = (struct tracer){.options = *options, .process = &processes[index], .memory = -1};
-    t->wanted = xcalloc(count, sizeof *t->wanted);
+    *t = (struct tracer){.options = *options, .process = &run->process[index], .memory = -1};
+    t->wanted = xcalloc(run->processes, sizeof *t->wanted);
     t->wanted[index] = true;
     const struct replay_options replay = {
         .wanted = t->wanted,
@@ -508,10 +507,10 @@ struct tracer *tracer_open(struct store *s, const struct store_process *processe
         .notice = options->notice,
         .context = options->context,
     };
-    t->replay = replay_create(s, processes, count, &replay, e);
+    t->replay = replay_create(run, &replay, e);
     if (t->replay && session_begin(t->replay, e) && stage(t, index, e) && start(t, e))
         return t;
-    if (!redact_is(s))
+    if (!redact_is(run->store))
         basis_lack();
     tracer_destroy(t);
     return NULL;

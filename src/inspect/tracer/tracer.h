@@ -117,8 +117,7 @@ struct tracer_object {
 
 /* Returns the process stopped at TRACER_BEGIN. The store and the processes are borrowed. A process that cannot be
  * replayed here gives DRD_EXIT_CANNOT. */
-struct tracer *tracer_open(struct store *s, const struct store_process *processes, size_t count,
-                           const struct tracer_options *options, struct drd_error *e);
+struct tracer *tracer_open(const struct run *run, const struct tracer_options *options, struct drd_error *e);
 void tracer_close(struct tracer *t); /* accepts NULL */
 
 /* The signal, such as SIGINT, that would have ended this process if a tracer had not taken it; or 0. No tracer opens

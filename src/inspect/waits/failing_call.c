@@ -206,7 +206,7 @@ static const struct failure_panic *rust_ending_panic(const struct failing_test *
 static bool rust_panic_find(const struct failing_test *t, struct failing_call *out)
 {
     const struct failure_panic *printed = rust_ending_panic(t);
-    struct panics found = panics_read(t->store, t->process, t->processes, t->item->process, true);
+    struct panics found = panics_read(t->run, t->item->process, true);
     for (const struct rust_panic *p = found.item; printed && p < found.item + found.count && !out->event; p++) {
         if (failure_panic_is(printed, p->tid, p->file, p->line))
             *out = (struct failing_call){t->item->process, p->event, p->thread + 1};
@@ -221,10 +221,10 @@ static bool rust_panic_find(const struct failing_test *t, struct failing_call *o
 static uint32_t java_test_process(const struct failing_test *t)
 {
     uint32_t found = t->item->process;
-    for (const struct store_process *p = t->process; p < t->process + t->processes; p++) {
+    for (const struct store_process *p = t->run->process; p < t->run->process + t->run->processes; p++) {
         const struct store_process *above = p;
         while (above && above->number > t->item->process && above->parent < above->number)
-            above = store_process_find(t->process, t->processes, above->parent);
+            above = store_process_find(t->run->process, t->run->processes, above->parent);
         const bool is_child = above && above != p && above->number == t->item->process;
         if (!is_child || !java_is_program(p->exe) || !store_process_is_helper(p))
             continue;
@@ -281,7 +281,7 @@ static bool java_throw_read(const struct failing_test *t, uint32_t process, stru
     const uint64_t end = process == t->item->process ? t->item->event : UINT64_MAX;
     struct throws all = {.test = t};
     struct trace_event event;
-    struct stream *stream = stream_open(t->store, process, NULL);
+    struct stream *stream = stream_open(t->run->store, process, NULL);
     bool has_notes = false;
     while (stream && stream_next_wanted(stream, &event, is_prctl, NULL, NULL) > 0 && event.sequence < end) {
         const struct trace_bytes name = event.output[1];
@@ -317,7 +317,7 @@ static struct failing_call java_throw_find(const struct failing_test *t, struct 
 
 enum failing_language failing_language(const struct failing_test *t)
 {
-    const struct store_process *p = store_process_find(t->process, t->processes, t->item->process);
+    const struct store_process *p = store_process_find(t->run->process, t->run->processes, t->item->process);
     if (t->item->panic)
         return FAILING_RUST;
     if (text_ends(t->item->file, ".py"))
@@ -330,12 +330,12 @@ enum failing_language failing_language(const struct failing_test *t)
 
 static struct inspector *replay_open(const struct failing_test *t, uint32_t process)
 {
-    const struct tracer_options options = {.process = process,
-                                           .is_implicit = true,
-                                           .allowance =
-                                               allowance_begin("when the test failed", t->process, t->processes)};
+    const struct tracer_options options = {
+        .process = process,
+        .is_implicit = true,
+        .allowance = allowance_begin("when the test failed", t->run->process, t->run->processes)};
     struct drd_error ignored = {0};
-    return inspector_open(t->store, t->process, t->processes, &options, &ignored);
+    return inspector_open(t->run, &options, &ignored);
 }
 
 bool failing_call_find(const struct failing_test *t, struct failing_call *out)

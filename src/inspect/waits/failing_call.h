@@ -9,9 +9,7 @@ enum failing_language { FAILING_OTHER, FAILING_GO, FAILING_PYTHON, FAILING_RUST,
 
 /* The test whose call is wanted. All of it is borrowed. */
 struct failing_test {
-    struct store *store;
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run;
     const struct failure *failure;
     const struct failure_item *item; /* one of failure->item */
 };

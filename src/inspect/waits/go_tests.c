@@ -54,13 +54,13 @@ static void tests_count(struct go_tests *out, struct inspector *in, const char *
     }
 }
 
-bool go_tests_replay(struct go_tests *out, struct store *s, const struct store_process *process, size_t processes,
-                     const struct store_process *p, const char *test)
+bool go_tests_replay(struct go_tests *out, const struct run *run, const struct store_process *p, const char *test)
 {
     const struct tracer_options options = {.process = p->number,
                                            .is_implicit = true,
-                                           .allowance = allowance_begin("whether the test ran", process, processes)};
-    struct inspector *in = inspector_open(s, process, processes, &options, &(struct drd_error){0});
+                                           .allowance =
+                                               allowance_begin("whether the test ran", run->process, run->processes)};
+    struct inspector *in = inspector_open(run, &options, &(struct drd_error){0});
     *out = (struct go_tests){0};
     if (in && in->go)
         tests_count(out, in, test);

@@ -13,7 +13,6 @@ struct go_tests {
 
 /* `test` is the name of a test or subtest; "" asks for all top-level tests. False: `p` is no Go program, or it cannot
  * be replayed here. */
-bool go_tests_replay(struct go_tests *out, struct store *s, const struct store_process *process, size_t processes,
-                     const struct store_process *p, const char *test);
+bool go_tests_replay(struct go_tests *out, const struct run *run, const struct store_process *p, const char *test);
 
 #endif

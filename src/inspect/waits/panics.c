@@ -233,28 +233,29 @@ static void times_read(const struct panics *all, struct store *s, uint32_t proce
     stream_close(st);
 }
 
-struct panics panics_read(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
-                          bool may_replay)
+struct panics panics_read(const struct run *run, uint32_t process, bool may_replay)
 {
     struct panics all = {0};
     char key[32];
     snprintf(key, sizeof key, "panics_%u", process);
-    const bool is_stored = panics_load(&all, s, key);
-    if (may_replay && (!is_stored || result_can_improve(s, key, NULL))) {
+    const bool is_stored = panics_load(&all, run->store, key);
+    if (may_replay && (!is_stored || result_can_improve(run->store, key, NULL))) {
         struct panics fresh = {};
-        const struct tracer_options options = {
-            .process = process, .is_implicit = true, .allowance = allowance_begin("the panics", processes, count)};
+        const struct tracer_options options = {.process = process,
+                                               .is_implicit = true,
+                                               .allowance =
+                                                   allowance_begin("the panics", run->process, run->processes)};
         struct drd_error ignored = {0};
-        struct tracer *t = tracer_open(s, processes, count, &options, &ignored);
+        struct tracer *t = tracer_open(run, &options, &ignored);
         const bool is_complete = t && panics_trace(&fresh, t);
         tracer_close(t);
         if (is_complete)
-            panics_store(&fresh, s, key);
+            panics_store(&fresh, run->store, key);
         const bool is_better = is_complete || !is_stored;
         free(is_better ? all.item : fresh.item);
         all = is_better ? fresh : all;
     }
 
-    times_read(&all, s, process);
+    times_read(&all, run->store, process);
     return all;
 }

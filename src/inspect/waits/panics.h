@@ -25,8 +25,7 @@ struct panics {
 
 /* What the run has stored. Without that, it replays the process if `may_replay` is set, and stores the result. There
  * are none if the process cannot be replayed, or is no Rust program with symbols. */
-struct panics panics_read(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
-                          bool may_replay);
+struct panics panics_read(const struct run *run, uint32_t process, bool may_replay);
 
 /* Runs to the start of the first panic that `is_wanted` accepts, or else to the event `until`. That panic has no
  * message and no frames yet. The stop's reason is TRACER_HIT if there is one. */

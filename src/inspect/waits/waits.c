@@ -227,13 +227,12 @@ static bool seems_to_work(const struct inspection *in)
     return in->out->is_go && in->out->is_unsuspected;
 }
 
-bool waits_inspect(struct waits *w, struct store *s, const struct store_process *processes, size_t count,
-                   const struct allowance *allowance, struct drd_error *e)
+bool waits_inspect(struct waits *w, const struct run *run, const struct allowance *allowance, struct drd_error *e)
 {
     struct drd_error failure = {0};
     const struct tracer_options options = {.process = w->process, .is_implicit = true, .allowance = *allowance};
-    struct inspection in = {.out = w, .tracer = tracer_open(s, processes, count, &options, &failure)};
-    bool is_listed = in.tracer && tasks_inspect(&in, s, &failure);
+    struct inspection in = {.out = w, .tracer = tracer_open(run, &options, &failure)};
+    bool is_listed = in.tracer && tasks_inspect(&in, run->store, &failure);
     bool is_complete = is_listed && (seems_to_work(&in) || watches_scan(&in, &failure));
     if (is_listed) {
         watches_link(&in);
@@ -253,7 +252,7 @@ bool waits_inspect(struct waits *w, struct store *s, const struct store_process 
         return false;
     }
     if (is_listed)
-        waits_store(w, s);
+        waits_store(w, run->store);
     return true;
 }
 

@@ -116,8 +116,7 @@ bool waits_load(struct waits *w, struct store *s, uint32_t process);
 /* Takes `w` with process, event, time and what is known of a leak. Replays the process up to the event,
  * and stores the result. If it cannot, there are no waiters and the note says why. False only if it was
  * interrupted or the run is damaged. */
-bool waits_inspect(struct waits *w, struct store *s, const struct store_process *processes, size_t count,
-                   const struct allowance *allowance, struct drd_error *e);
+bool waits_inspect(struct waits *w, const struct run *run, const struct allowance *allowance, struct drd_error *e);
 /* Adds those that are in the program's own code or are waited for, and counts equal ones as one. */
 void waits_fold(struct waits *w, const struct waiter *all, size_t count);
 void waits_store(const struct waits *w, struct store *s);

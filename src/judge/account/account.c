@@ -215,7 +215,7 @@ static bool is_thread_notable(const struct account *a, const struct conclusion *
 static void threads_find(struct account *a, struct conclusion *c, const struct run *run)
 {
     struct failure *f = &c->failure;
-    failure_threads_find(f, run->store, run->process, run->processes);
+    failure_threads_find(f, run);
     for (int wants_logged = 0; wants_logged <= 1; wants_logged++) {
         for (const struct failure_thread *t = f->thread; t < f->thread + f->threads; t++) {
             const bool is_wanted = (t->report == THREAD_LOGGED) == wants_logged && a->threads < ACCOUNT_THREADS;

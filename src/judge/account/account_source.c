@@ -71,7 +71,7 @@ static size_t native_frames_read(const struct run *run, uint32_t process, uint64
     struct drd_error e = {0};
     char note[256];
     size_t found = 0;
-    replay_frames(run->store, run->process, run->processes, process, event, frame, FRAMES_MAX, &found, note, &e);
+    replay_frames(run, process, event, frame, FRAMES_MAX, &found, note, &e);
     return replay_frames_native(frame, found);
 }
 

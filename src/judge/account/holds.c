@@ -62,18 +62,17 @@ static void slice_add(struct run_hold *hold, uint64_t *slept, size_t count, cons
 
 struct run_hold *holds_read(struct store *s, size_t *count)
 {
-    const struct store_process *process = NULL;
+    const struct run *run = run_of(s, NULL);
     struct run_hold *hold = NULL;
     uint64_t *slept = NULL;
-    size_t processes = 0;
     size_t sums = 0;
     *count = 0;
-    if (!store_fact(s, SCHEDULE_FACT, NULL, 0) || !store_processes(s, &process, &processes, NULL))
+    if (!store_fact(s, SCHEDULE_FACT, NULL, 0) || !run)
         return NULL;
 
-    for (size_t i = 0; i < processes; i++) {
+    for (size_t i = 0; i < run->processes; i++) {
         struct trace_event event;
-        struct stream *stream = stream_open(s, process[i].number, NULL);
+        struct stream *stream = stream_open(s, run->process[i].number, NULL);
         while (stream && stream_next_wanted(stream, &event, NULL, NULL, NULL) > 0) {
             if (event.code == TRACE_HOLD && event.field[0] == HOLD_ASLEEP)
                 slice_add(hold, slept, *count, &event);

@@ -16,9 +16,7 @@
 
 /* The passing run and the failed run. */
 struct pair {
-    struct store *store; /* of the passing run, like the processes */
-    const struct store_process *process;
-    size_t count;
+    const struct run *run; /* that passed */
     struct inputs *inputs;
     struct incidents *incidents; /* of the passing run */
     struct observed *requests;   /* likewise */
@@ -26,21 +24,20 @@ struct pair {
 
 static bool pair_open(struct pair *p, const char *path, const struct account *a, const struct run *run)
 {
-    *p = (struct pair){.store = store_open(path, STORE_READ, NULL)};
-    if (!p->store || !store_has(p->store, STORE_STREAMS) || !store_processes(p->store, &p->process, &p->count, NULL))
+    *p = (struct pair){.run = run_open(path, NULL)};
+    if (!p->run || !store_has(p->run->store, STORE_STREAMS))
         return false;
 
-    struct inputs_run both[2] = {{.store = p->store, .process = p->process, .processes = p->count},
-                                 {.store = run->store, .process = run->process, .processes = run->processes}};
+    struct inputs_run both[2] = {{.run = p->run}, {.run = run}};
     /* Other last words, such as a line of a log, may be older than the failure. */
     if (a->item && account_is_telling(a)) {
         both[1].last_process = a->item->process;
         both[1].last_sequence = a->item->event;
     }
     p->inputs = inputs_create(both, NULL);
-    p->requests = observed_create(p->process, p->count, &(struct flow_at){0});
+    p->requests = observed_create(p->run->process, p->run->processes, &(struct flow_at){0});
     if (p->inputs)
-        p->incidents = incidents_read(p->store, p->process, p->count, NULL, true, &p->requests->listener);
+        p->incidents = incidents_read(p->run, NULL, true, &p->requests->listener);
     return p->inputs != NULL;
 }
 
@@ -49,7 +46,7 @@ static void pair_close(struct pair *p)
     inputs_destroy(p->inputs);
     observed_free(p->requests);
     incidents_free(p->incidents);
-    store_close(p->store);
+    run_close(&p->run);
 }
 
 static bool is_as_likely(const struct inputs_difference *best, const struct inputs_difference *other)

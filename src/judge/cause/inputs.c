@@ -181,15 +181,15 @@ static bool taken_add(struct chain_step *step, bool cause, struct store *s, cons
     return true;
 }
 
-bool inputs_add(struct cause *c, struct store *s, const struct store_process *process, size_t processes, struct drd_error *e)
+bool inputs_add(struct cause *c, const struct run *run, struct drd_error *e)
 {
     for (size_t i = 0; i < c->steps; i++) {
-        const struct store_process *p = store_process_find(process, processes, c->step[i].at.process);
+        const struct store_process *p = store_process_find(run->process, run->processes, c->step[i].at.process);
         bool cause = c->step[i].at.order == c->rule_break->at.order;
         c->step[i].waited = c->step[i].drawn = CHAIN_NOTHING;
-        if (p && c->step[i].timer && !timer_add(&c->step[i], s, p, e))
+        if (p && c->step[i].timer && !timer_add(&c->step[i], run->store, p, e))
             return false;
-        if (p && c->step[i].applies && !taken_add(&c->step[i], cause, s, p, e))
+        if (p && c->step[i].applies && !taken_add(&c->step[i], cause, run->store, p, e))
             return false;
     }
     return true;

@@ -47,15 +47,14 @@ static void fault_add(struct inside_run *r, const struct trace_event *event)
 
 struct inside_run *inside_read(struct store *s)
 {
-    const struct store_process *process = NULL;
-    size_t processes = 0;
-    if (!inside_has_faults(s) || !store_processes(s, &process, &processes, NULL))
+    const struct run *run = run_of(s, NULL);
+    if (!inside_has_faults(s) || !run)
         return NULL;
 
     struct inside_run *r = xcalloc(1, sizeof *r);
-    for (size_t i = 0; i < processes; i++) {
+    for (size_t i = 0; i < run->processes; i++) {
         struct trace_event event;
-        struct stream *stream = stream_open(s, process[i].number, NULL);
+        struct stream *stream = stream_open(s, run->process[i].number, NULL);
         while (stream && stream_next(stream, &event, NULL) > 0) {
             if (event.code == TRACE_HOLD && event.field[KIND] == HOLD_NODE)
                 node_add(r, &event);

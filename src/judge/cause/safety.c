@@ -319,7 +319,7 @@ static bool java_source(struct verdict *v, struct store *s, const struct raft_wi
 static bool is_print_of_runtime(const struct verdict *v, struct store *s, uint32_t process)
 {
     return v->is_print_stack && v->frames && v->frame[0].offset &&
-           code_interpreted_language(s, v->process, v->processes, process);
+           code_interpreted_language(run_of(s, NULL), process);
 }
 
 bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct drd_error *e)
@@ -336,7 +336,7 @@ bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct dr
         return true;
     if (!replay_frames_acting(s, b->at.process, b->at.sequence, &v->acting, e) ||
         !replay_site_of(s, b->at.process, v->acting, &v->site, e) ||
-        !replay_frames(s, v->process, v->processes, b->at.process, v->acting, v->frame, FRAMES_MAX, &v->frames,
+        !replay_frames(run_of(s, NULL), b->at.process, v->acting, v->frame, FRAMES_MAX, &v->frames,
                        v->frames_note, e))
         return false;
     v->is_print_stack = is_printed || state_is_printed_at(s, b->at.process, v->acting);

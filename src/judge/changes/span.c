@@ -283,7 +283,7 @@ static void span_narrow(struct failed_span *span, const struct run *run, bool ha
 struct failed_span failed_span_find(const struct conclusion *c, const struct run *run)
 {
     struct failed_span span;
-    const struct moment m = c->moment.awaits_replay ? moment_find(run->store, run->process, run->processes) : c->moment;
+    const struct moment m = c->moment.awaits_replay ? moment_find(run) : c->moment;
     end_read(&span, c, &m);
     begin_read(&span, c, run);
     const bool has_crashed = span.end.process == span.crashed || span.end.process == c->failure.crash.process;

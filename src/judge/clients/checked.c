@@ -188,7 +188,7 @@ static bool checked_replay(struct checked *out, const struct run *run, struct dr
     bool has_replayed = false;
     bool is_whole = true; /* A run that is still being recorded may get more. */
     for (const struct store_process *p = run->process; p < run->process + run->processes; p++) {
-        const struct checked_process test = {run->store, run->process, run->processes, p->number};
+        const struct checked_process test = {run, p->number};
         if (!failure_is_go_test(p) || !porcupine_is_linked(&test))
             continue;
         if (!checked_add(out, &test, e))
@@ -258,7 +258,7 @@ void checked_conclude(struct conclusion *c, const struct run *run)
     const bool is_read = checked_read(all, run, &(struct drd_error){0});
     struct unexplained *u = is_read ? last_rejection(all, &c->moment) : NULL;
     if (u && u->effect == EFFECT_UNTRIED && store_has(run->store, STORE_STREAMS)) {
-        const struct checked_process test = {run->store, run->process, run->processes, u->process};
+        const struct checked_process test = {run, u->process};
         u->effect = check_effect_try(&test, u, &c->moment);
         if (u->effect != EFFECT_UNTRIED && all->is_stored)
             checked_store(all, run->store);

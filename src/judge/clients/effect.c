@@ -84,8 +84,8 @@ static enum check_effect replay_try(const struct checked_process *p, const struc
     const struct tracer_options options = {
         .process = p->number,
         .is_implicit = true,
-        .allowance = allowance_begin("the effect of porcupine's result", p->process, p->processes)};
-    struct inspector *in = inspector_open(p->store, p->process, p->processes, &options, &(struct drd_error){0});
+        .allowance = allowance_begin("the effect of porcupine's result", p->run->process, p->run->processes)};
+    struct inspector *in = inspector_open(p->run, &options, &(struct drd_error){0});
     if (!in)
         return EFFECT_UNTRIED;
 

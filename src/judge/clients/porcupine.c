@@ -324,7 +324,7 @@ static void partition_end(struct watcher *w)
 
 bool porcupine_is_linked(const struct checked_process *p)
 {
-    struct code *code = code_open(p->store, p->process, p->processes, p->number, NULL, &(struct drd_error){0});
+    struct code *code = code_open(p->run, p->number, NULL, &(struct drd_error){0});
     const struct go_program *go = code ? code_program(code)->go : NULL;
     bool is_linked = false;
     struct pclntab_function f;
@@ -391,9 +391,9 @@ bool porcupine_read(struct checks *out, const struct checked_process *p, struct 
         .process = p->number,
         .is_implicit = true,
         .stops_often = true,
-        .allowance = allowance_begin("the history that porcupine checked", p->process, p->processes)};
+        .allowance = allowance_begin("the history that porcupine checked", p->run->process, p->run->processes)};
     *out = (struct checks){0};
-    struct inspector *in = inspector_open(p->store, p->process, p->processes, &options, e);
+    struct inspector *in = inspector_open(p->run, &options, e);
     if (!in)
         return false;
 
@@ -403,7 +403,7 @@ bool porcupine_read(struct checks *out, const struct checked_process *p, struct 
     w->in = in;
     w->checks = out;
     w->program = program_open(objects, count);
-    w->reader = (struct reader){&w->program->types, tracer_reader, in->tracer, .store = p->store};
+    w->reader = (struct reader){&w->program->types, tracer_reader, in->tracer, .store = p->run->store};
     const bool is_read = points_set(w, e) && hits_follow(w, e);
 
     searches_free(&w->planned);

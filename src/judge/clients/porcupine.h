@@ -59,9 +59,7 @@ struct checks {
 };
 
 struct checked_process {
-    struct store *store;
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run;
     uint32_t number;
 };
 

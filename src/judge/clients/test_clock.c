@@ -14,7 +14,7 @@ enum { CLOCK_ID, CLOCK_SECONDS, CLOCK_NANOSECONDS }; /* the fields of TRACE_CLOC
 void readings_read(struct readings *all, const struct checked_process *p)
 {
     struct trace_event event;
-    struct stream *stream = stream_open(p->store, p->number, NULL);
+    struct stream *stream = stream_open(p->run->store, p->number, NULL);
     *all = (struct readings){0};
     while (stream && stream_next(stream, &event, NULL) > 0) {
         if (event.code != TRACE_CLOCK)
@@ -89,8 +89,8 @@ void boxing_events_find(const struct checked_process *p, const struct check *c, 
     const struct tracer_options options = {
         .process = p->number,
         .is_implicit = true,
-        .allowance = allowance_begin("when a client got its answer", p->process, p->processes)};
-    struct inspector *in = inspector_open(p->store, p->process, p->processes, &options, &(struct drd_error){0});
+        .allowance = allowance_begin("when a client got its answer", p->run->process, p->run->processes)};
+    struct inspector *in = inspector_open(p->run, &options, &(struct drd_error){0});
     *input = *output = 0;
     if (!in)
         return;

@@ -92,7 +92,7 @@ static enum completion go_completion(const struct conclusion *c, const struct ru
         if (!is_outer_go_test(run, is_test, p))
             continue;
         const bool has_succeeded = c->failure.endings.status[i] == 0;
-        if (!go_tests_replay(&one, run->store, run->process, run->processes, p, test))
+        if (!go_tests_replay(&one, run, p, test))
             return COMPLETION_ASSUMED;
         if (!one.has_begun_any && has_copy(run, is_test, p))
             return COMPLETION_ASSUMED;

@@ -174,7 +174,7 @@ static void recovery_find(struct conclusion *c, const struct run *run)
 
 bool conclusion_chain_extend(struct conclusion *c, const struct run *run, struct drd_error *e)
 {
-    if (!inputs_add(&c->verdict.cause, run->store, run->process, run->processes, e))
+    if (!inputs_add(&c->verdict.cause, run, e))
         return false;
     if (c->verdict.has_inside_faults)
         inside_conclude(c, run);

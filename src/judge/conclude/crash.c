@@ -157,7 +157,7 @@ static bool site_extend(const struct conclusion *c, const struct run *run)
     const struct store_process *p = subject_of(c, run);
     if (!p || !store_has(run->store, STORE_STREAMS) || !crash_site_is_due(run->store, p->number))
         return false;
-    return is_c_or_cxx(run, p) && crash_site_seek(run->store, run->process, run->processes, p, status_of(c, run, p));
+    return is_c_or_cxx(run, p) && crash_site_seek(run, p, status_of(c, run, p));
 }
 
 /* ---- crashes beside the failure ---- */

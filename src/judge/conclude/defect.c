@@ -45,7 +45,7 @@ static bool test_was_over(const struct inquiry *q, uint32_t process, uint64_t ev
 {
     const struct run *run = q->run;
     const struct store_process *p = store_process_find(run->process, run->processes, process);
-    const struct failing_test test = {run->store, run->process, run->processes, &q->c->failure, NULL};
+    const struct failing_test test = {run, &q->c->failure, NULL};
     return p && failure_is_go_test(p) && store_has(run->store, STORE_STREAMS) &&
            failing_go_test_was_over(&test, process, event);
 }

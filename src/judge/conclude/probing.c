@@ -339,8 +339,7 @@ static bool facts_replace(struct conclusion *c, const struct probe_request *r)
 
     derived_trial_begin(r->store);
     const bool is_applied = facts_read(c, r);
-    struct raft_model *m =
-        is_applied ? raft_read(&(struct raft_reading){r->store, r->process, .processes = r->processes}, NULL) : NULL;
+    struct raft_model *m = is_applied ? raft_read(&(struct raft_reading){.run = run_of(r->store, NULL)}, NULL) : NULL;
     const bool is_good = !is_applied || (m && m->findings);
     if (is_good && derived_trial_accept(r->store))
         derived_store(r->store, &(struct derived_result){.rows_write = origins_stored_drop}, NULL);
@@ -487,7 +486,8 @@ static bool probes_extend(struct conclusion *c, const struct run *run, struct pr
     const struct probe_request r = request_for(c, run, probing);
     const bool is_renewed = guessing_renew(c, &r, &probing->guessing);
     progress_finish(&bar);
-    if (!is_renewed && !files_extend(c, run, probing) && !guess_extend(c, run, probing) && !test_writes_extend(c, run, probing))
+    if (!is_renewed && !files_extend(c, run, probing) && !guess_extend(c, run, probing) &&
+        !test_writes_extend(c, run, probing))
         return false;
     struct source_hint hint = c->hint;
     hint.has_probed_state = true;

@@ -66,7 +66,7 @@ static uint64_t end_of(const struct conclusion *c, const struct run *run)
 
 struct moment_run reading_failed_run(const struct conclusion *c, const struct run *run)
 {
-    return (struct moment_run){run->store, run->process, run->processes, &c->failure};
+    return (struct moment_run){run, &c->failure};
 }
 
 static void moment_read(struct conclusion *c, const struct run *run)
@@ -156,7 +156,7 @@ static bool read_model(struct conclusion *c, const struct run *run, const struct
     struct protocol_unread unread = {0};
     struct evidence_counter counter = {0};
     struct raft_observer observer[OBSERVERS_MOST];
-    struct raft_reading reading = {run->store, run->process, run->processes, observer, .unread = &unread};
+    struct raft_reading reading = {run, observer, .unread = &unread};
     reading.skip_deliveries = c->former.skips_deliveries;
     observer[reading.observers++] = evidence_observer(&counter);
     c->progress.until = progress_until(c, run);
@@ -306,9 +306,9 @@ bool reading_begin(struct conclusion *c, const struct run *run, const struct for
     world_end_read(c, s);
     if (c->exit_status) /* one pass is enough for most runs that passed */
         store_reads_again(s);
-    const bool is_read = failure_read_by(f, s, run->process, run->processes, c->former.failure, e);
+    const bool is_read = failure_read_by(f, run, c->former.failure, e);
     const bool has_marks = is_read && !(c->former.failure & ~(unsigned)FAILURE_OLD_ENDS);
-    const bool has_new_marks = has_marks && check_marks_read(f, s, run->process, run->processes);
+    const bool has_new_marks = has_marks && check_marks_read(f, run);
     if (!hold_end(s, is_held, is_read, e))
         return false;
 

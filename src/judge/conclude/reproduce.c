@@ -99,7 +99,7 @@ bool reproduce_is_possible(const struct verdict *v, struct store *s, struct drd_
 
     struct drd_error *e = obstacle ? obstacle : &ignored;
     const uint32_t failed = process_of_interest(v);
-    if (!replay_is_possible(s, v->process, v->processes, failed, e))
+    if (!replay_is_possible(run_of(s, NULL), failed, e))
         return false;
 
     /* If a script failed, the debugger stops in a node. The shell may be here although the node's program is not. */
@@ -108,21 +108,18 @@ bool reproduce_is_possible(const struct verdict *v, struct store *s, struct drd_
     uint64_t sequence;
     if (!*event || !event_find(s, event, &stopped, &sequence, &ignored) || stopped == failed)
         return true;
-    return replay_is_possible(s, v->process, v->processes, stopped, e);
+    return replay_is_possible(run_of(s, NULL), stopped, e);
 }
 
 bool reproduce_can_stop_at(const char *path, const char *event)
 {
     struct drd_error ignored = {0};
-    struct store *s = store_open(path, STORE_READ, &ignored);
-    const struct store_process *process = NULL;
-    size_t count = 0;
+    RUN_SCOPED *run = run_open(path, NULL);
     uint32_t number = 1; /* the command */
     uint64_t sequence;
-    bool can = s && store_processes(s, &process, &count, &ignored);
+    bool can = run;
     if (can && *event)
-        can = event_find(s, event, &number, &sequence, &ignored);
-    can = can && replay_is_possible(s, process, count, number, &ignored);
-    store_close(s);
+        can = event_find(run->store, event, &number, &sequence, &ignored);
+    can = can && replay_is_possible(run, number, &ignored);
     return can;
 }

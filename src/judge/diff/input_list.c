@@ -52,7 +52,7 @@ struct reader {
 
 static bool is_server(const struct reader *r, const struct store_process *p)
 {
-    const struct reader_process *state = &r->state[p - r->run->process];
+    const struct reader_process *state = &r->state[p - r->run->run->process];
     return !store_process_is_helper(p) || state->listener || state->has_accepted;
 }
 
@@ -128,9 +128,10 @@ static void see_variable(struct reader *r, const char *text)
 
 static void see_start(struct reader *r)
 {
-    const struct store_process *parent = store_process_find(r->run->process, r->run->processes, r->process->parent);
+    const struct store_process *parent =
+        store_process_find(r->run->run->process, r->run->run->processes, r->process->parent);
     if (parent)
-        r->state[parent - r->run->process].inputs_at_effect = r->list->count;
+        r->state[parent - r->run->run->process].inputs_at_effect = r->list->count;
     struct manifest start;
     if (r->process->forked || !manifest_parse(&start, r->event->raw.data, r->event->raw.length, NULL))
         return;
@@ -450,10 +451,10 @@ static void see_call(struct reader *r)
 static void see(struct reader *r, const struct trace_event *event)
 {
     r->event = event;
-    r->process = store_process_find(r->run->process, r->run->processes, event->process);
+    r->process = store_process_find(r->run->run->process, r->run->run->processes, event->process);
     if (!r->process || !r->process->number) /* Process 0 is the recorder. */
         return;
-    r->own = &r->state[r->process - r->run->process];
+    r->own = &r->state[r->process - r->run->run->process];
     if (event->code == SYS_close && event->complete)
         see_close(r);
     flow_event(r->flow, event);
@@ -486,10 +487,10 @@ static void reader_finish(struct reader *r)
         in->is_created_later = in->is_missing && map_get(&r->created, map_text_key(text_base_name(in->name)));
         if (is_given(in))
             noise_see_given(r->noise, in->text);
-        in->has_effect = i < r->state[in->process - r->run->process].inputs_at_effect;
+        in->has_effect = i < r->state[in->process - r->run->run->process].inputs_at_effect;
     }
-    for (size_t i = 0; i < r->run->processes; i++)
-        set_add(&r->noise->pids, (uint64_t)r->run->process[i].pid);
+    for (size_t i = 0; i < r->run->run->processes; i++)
+        set_add(&r->noise->pids, (uint64_t)r->run->run->process[i].pid);
     flow_destroy(r->flow);
     free(r->state);
     map_fini(&r->seen);
@@ -502,13 +503,13 @@ bool input_list_read(struct input_list *list, const struct inputs_run *run, stru
                      struct secrets *secrets, struct drd_error *e)
 {
     *list = (struct input_list){.count = 0};
-    struct timeline *timeline = timeline_open(run->store, e);
+    struct timeline *timeline = timeline_open(run->run->store, e);
     if (!timeline)
         return false;
 
     struct reader r = {.list = list, .run = run, .noise = noise, .secrets = secrets};
     r.flow = flow_create(&(struct flow_handler){0});
-    r.state = xcalloc(run->processes + 1, sizeof *r.state);
+    r.state = xcalloc(run->run->processes + 1, sizeof *r.state);
     struct trace_event event;
     int more;
     while ((more = timeline_next(timeline, &event, e)) == 1) {

@@ -301,7 +301,7 @@ struct inputs *inputs_create(const struct inputs_run run[2], struct drd_error *e
 {
     struct inputs *in = xcalloc(1, sizeof *in);
     struct diff_setup setup = {0};
-    if (store_fact(run[0].store, "seed", NULL, 0))
+    if (store_fact(run[0].run->store, "seed", NULL, 0))
         diff_setup_read(&setup, run);
     for (int side = 0; side < 2 && (setup.are_twins || setup.is_renamed) && setup.program[side]; side++)
         in->noise.run[side].build = xstrdup(setup.program[side]);
@@ -378,5 +378,5 @@ void inputs_hide_secrets(const struct inputs *in, char *text, size_t size)
 
 bool inputs_are_recorded(const struct inputs_run run[2])
 {
-    return store_has(run[0].store, STORE_STREAMS) && store_has(run[1].store, STORE_STREAMS);
+    return store_has(run[0].run->store, STORE_STREAMS) && store_has(run[1].run->store, STORE_STREAMS);
 }

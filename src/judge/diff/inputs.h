@@ -11,9 +11,7 @@
 #define INPUTS_TEXT 640
 
 struct inputs_run {
-    struct store *store;
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run;
     uint32_t last_process; /* Inputs after this event are left out: they cannot have caused it. 0: none are. */
     uint64_t last_sequence;
 };

@@ -472,7 +472,7 @@ static bool pass_read(const struct diff_run *r, struct store *s, struct raft_obs
                       struct drd_error *e)
 {
     filter.is_probed = store_fact(s, PROBED_FACT, NULL, 0);
-    struct raft_reading reading = {s, r->process, r->processes, &observer, 1, .skip_rules = true, .like = r->model};
+    struct raft_reading reading = {run_of(s, NULL), &observer, 1, .skip_rules = true, .like = r->model};
     reading.accepts = r->has_all_facts ? NULL : is_compared;
     reading.accepts_context = &filter;
     struct raft_model *again = raft_read(&reading, e);

@@ -49,16 +49,18 @@ static bool is_renamed(const struct map *a, const struct map *b)
 static bool share_fact(const struct inputs_run run[2], const char *key)
 {
     char a[TEXT_MAX], b[TEXT_MAX];
-    return store_fact(run[0].store, key, a, sizeof a) && store_fact(run[1].store, key, b, sizeof b) && text_is(a, b);
+    return store_fact(run[0].run->store, key, a, sizeof a) && store_fact(run[1].run->store, key, b, sizeof b) &&
+           text_is(a, b);
 }
 
 /* A run that resumes a recording has that recording's first process, with its pid and its time in nanoseconds. */
 static bool share_recording(const struct inputs_run run[2])
 {
-    const bool has_resumed = store_fact(run[0].store, SIMULATE_RESUMED_FACT, NULL, 0) ||
-                             store_fact(run[1].store, SIMULATE_RESUMED_FACT, NULL, 0);
-    return has_resumed && run[0].processes && run[1].processes && run[0].process->pid == run[1].process->pid &&
-           run[0].process->start == run[1].process->start;
+    const bool has_resumed = store_fact(run[0].run->store, SIMULATE_RESUMED_FACT, NULL, 0) ||
+                             store_fact(run[1].run->store, SIMULATE_RESUMED_FACT, NULL, 0);
+    return has_resumed && run[0].run->processes && run[1].run->processes &&
+           run[0].run->process->pid == run[1].run->process->pid &&
+           run[0].run->process->start == run[1].run->process->start;
 }
 
 /* A stored time has nine decimals: "0.050000000" becomes "0.05". */
@@ -109,13 +111,13 @@ void diff_setup_read(struct diff_setup *s, const struct inputs_run run[2])
     struct loaded loaded[2];
     struct plan plan[2] = {0};
     for (int side = 0; side < 2; side++) {
-        struct store *store = run[side].store;
+        struct store *store = run[side].run->store;
         char seed[TEXT_MAX] = "";
         s->is_simulated[side] =
             store_fact(store, "seed", seed, sizeof seed) || store_fact(store, "follow_seed", seed, sizeof seed);
         s->seed[side] = strtoull(seed, NULL, 10);
         commit_of_run(store, s->commit[side]);
-        loaded_read(&loaded[side], store, run[side].process, run[side].processes);
+        loaded_read(&loaded[side], run_of(store, NULL));
 
         /* One model draws other faults as soon as the runs diverge. Those are an effect, and no part of the set-up. */
         char *text = store_fact_text(store, share_fact(run, SIMULATE_MODEL_FACT) ? SIMULATE_GIVEN_FACT : "plan");

@@ -181,7 +181,7 @@ static bool waits_complete(struct search *s, struct hang *h, bool is_reporter, s
     if (allowance_is_spent(&s->allowance, 0))
         return true;
 
-    const bool is_done = waits_inspect(&fresh, run->store, run->process, run->processes, &s->allowance, e);
+    const bool is_done = waits_inspect(&fresh, run, &s->allowance, e);
     if (is_done && (fresh.waiters || !*fresh.note || !h->waits.process)) {
         waits_fini(&h->waits);
         h->waits = fresh;

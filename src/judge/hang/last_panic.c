@@ -8,8 +8,7 @@
 
 struct panics panics_of(const struct run *run, uint32_t process, bool may_replay)
 {
-    return panics_read(run->store, run->process, run->processes, process,
-                       may_replay && store_has(run->store, STORE_STREAMS));
+    return panics_read(run, process, may_replay && store_has(run->store, STORE_STREAMS));
 }
 
 /* Tasks on one thread can panic at one line. */

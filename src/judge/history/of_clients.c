@@ -110,14 +110,13 @@ static bool client_read(struct operations *out, struct store *s, uint32_t proces
     return more == 0;
 }
 
-bool operations_of_clients(struct operations *out, struct store *s, const struct store_process *process,
-                           size_t processes, struct drd_error *e)
+bool operations_of_clients(struct operations *out, const struct run *run, struct drd_error *e)
 {
-    if (!workload_is_of_service(s))
+    if (!workload_is_of_service(run->store))
         return true;
-    for (const struct store_process *p = process; p < process + processes; p++) {
+    for (const struct store_process *p = run->process; p < run->process + run->processes; p++) {
         if (!p->forked && workload_is_own_process(p))
-            return client_read(out, s, p->number, e);
+            return client_read(out, run->store, p->number, e);
     }
     return true;
 }

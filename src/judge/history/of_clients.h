@@ -7,7 +7,6 @@
 /* Appends them in the order of their starts. Client c0 makes the requests before and after the faults. A read has a
  * value only if its answer shows one that the client wrote to its key. `ended` is the call that received the answer's
  * last bytes, if there were any. Reads no stream of a run without that client. False: the run is damaged. */
-bool operations_of_clients(struct operations *out, struct store *s, const struct store_process *process,
-                           size_t processes, struct drd_error *e);
+bool operations_of_clients(struct operations *out, const struct run *run, struct drd_error *e);
 
 #endif

@@ -81,12 +81,12 @@ static void fact_see(void *context, const struct raft_observation *seen)
     }
 }
 
-bool operations_of_nodes(struct operations *out, struct store *s, const struct store_process *process, size_t processes,
-                         const struct raft_model *model, struct drd_error *e)
+bool operations_of_nodes(struct operations *out, const struct run *run, const struct raft_model *model,
+                         struct drd_error *e)
 {
     struct pairing p = {.out = out, .model = model};
     const struct raft_observer observer = {&p, .see = fact_see};
-    const struct raft_reading all = {s, process, processes, &observer, 1, .skip_rules = true, .like = model};
+    const struct raft_reading all = {run, &observer, 1, .skip_rules = true, .like = model};
     struct raft_model *read = raft_read(&all, e);
     const bool is_read = read != NULL;
     raft_model_destroy(read);

@@ -6,7 +6,7 @@
 #include "raft/model.h"
 
 /* Appends them in the order of their requests. `model` is that of the whole run. False: the run is damaged. */
-bool operations_of_nodes(struct operations *out, struct store *s, const struct store_process *process, size_t processes,
-                         const struct raft_model *model, struct drd_error *e);
+bool operations_of_nodes(struct operations *out, const struct run *run, const struct raft_model *model,
+                         struct drd_error *e);
 
 #endif

@@ -258,18 +258,17 @@ static void stop_choose(struct loss *l)
         event_name(at.process, at.sequence, l->stop, sizeof l->stop);
 }
 
-struct loss *loss_read(struct store *s, const struct store_process *process, size_t processes,
-                       const struct workload_log *log, const char *key)
+struct loss *loss_read(const struct run *run, const struct workload_log *log, const char *key)
 {
     const struct workload_event *broken = log->broken;
     if (!broken || !*broken->line.data)
         return NULL;
 
     struct loss *l = xcalloc(1, sizeof *l);
-    l->begin = store_processes_begin(process, processes);
-    l->directory = store_fact_text(s, "directory");
+    l->begin = store_processes_begin(run->process, run->processes);
+    l->directory = store_fact_text(run->store, "directory");
     text_copy(broken->line.data, l->value, sizeof l->value);
-    if (is_node(broken->line.node, process, processes))
+    if (is_node(broken->line.node, run->process, run->processes))
         text_copy(broken->line.node, l->scope, sizeof l->scope);
     if (broken->line.has_age && broken->line.age < broken->time - l->begin)
         l->acknowledged = broken->time - broken->line.age;
@@ -277,7 +276,7 @@ struct loss *loss_read(struct store *s, const struct store_process *process, siz
     l->reported = broken->time;
     l->key = key;
     const struct copies_query query = {l->value, broken->process, broken->time, l->acknowledged, l->key};
-    if (!copies_read(&l->copies, s, process, processes, &query, &(struct drd_error){0})) {
+    if (!copies_read(&l->copies, run, &query, &(struct drd_error){0})) {
         loss_free(l);
         return NULL;
     }

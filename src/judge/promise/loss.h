@@ -54,8 +54,7 @@ struct loss {
 
 /* Reads the run once, up to `log->broken`. NULL: no promise is broken, its line has no `data`, or the run is damaged.
  * `process` and `key` must outlive the result. */
-struct loss *loss_read(struct store *s, const struct store_process *process, size_t processes,
-                       const struct workload_log *log, const char *key);
+struct loss *loss_read(const struct run *run, const struct workload_log *log, const char *key);
 /* Whether the node in the scope had stored the value before an operator replaced it. */
 bool loss_is_of_new_member(const struct loss *l);
 void loss_free(struct loss *l); /* accepts NULL */

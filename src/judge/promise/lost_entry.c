@@ -302,7 +302,7 @@ struct lost_entry *lost_entry_read(const struct conclusion *c, const struct run 
     *x = (struct lost_entry){.loss = p->loss, .node = p->line->node, .seats = c->model->nodes, .restorer = -1};
     x->seat = xcalloc(x->seats, sizeof *x->seat);
     const struct raft_observer observer = {x, pass_begin, fact_see};
-    struct raft_reading reading = {run->store, run->process, run->processes, &observer, 1, .like = c->model};
+    struct raft_reading reading = {run, &observer, 1, .like = c->model};
     if (entry_choose(x, &reading, p)) {
         reading.keep = (struct raft_keep){x->entry.index, x->entry.index};
         reading.event = event_see;

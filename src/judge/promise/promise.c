@@ -66,7 +66,7 @@ struct promise *promise_read(const struct conclusion *c, const struct run *run)
     p->time = broken->time > begin ? broken->time - begin : 0;
     conclusion_name_event(run, broken->process, broken->sequence, p->event, sizeof p->event);
     sscanf(p->line->text + strcspn(p->line->text, "\""), "\"%63[^\"]", p->key);
-    p->loss = loss_read(run->store, run->process, run->processes, &c->failure.workload, p->key);
+    p->loss = loss_read(run, &c->failure.workload, p->key);
     p->is_documented = *p->line->setting && !shows_other_cause(p->loss) && power_has_failed(run);
     p->is_about_progress = !*p->line->data && (text_is(p->line->name, "recovers") || link_reports_wait(p->headline));
     return p;

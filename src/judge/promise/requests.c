@@ -246,7 +246,7 @@ struct promise_requests *promise_requests_find(const struct promise *p, const st
     struct promise_requests *r = xcalloc(1, sizeof *r);
     struct request_search s = {r, p, run, .reported = store_processes_begin(run->process, run->processes) + p->time};
     text_copy(p->key, s.key, sizeof s.key);
-    operations_of_clients(&r->history, run->store, run->process, run->processes, &(struct drd_error){0});
+    operations_of_clients(&r->history, run, &(struct drd_error){0});
     if (r->history.count)
         history_search(&s);
     else if (p->loss)

@@ -169,8 +169,7 @@ static bool first_question_check(struct why *w, const struct conclusion *c, stru
 static bool first_question_answers(struct why *w, const struct conclusion *c, struct why_answer *a)
 {
     const struct failure_item *item = first_question_item(c);
-    const struct odd_search search = {w->store, w->names.process, w->names.processes, c->moment.at.time,
-                                      item ? item->message : ""};
+    const struct odd_search search = {run_of(w->store, NULL), c->moment.at.time, item ? item->message : ""};
     struct odd_answer odd;
     if (!c->failure.failed || !odd_answer_find(&search, &odd))
         return false;

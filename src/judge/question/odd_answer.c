@@ -78,7 +78,7 @@ static void bytes_see(void *context, struct flow_end *end, enum flow_way way, co
     if (to->length == KEPT_BYTES)
         return;
     if (way == FLOW_SENT && (!x->pieces || x->piece[x->pieces - 1].event != at->sequence)) {
-        x->server = store_process_find(all->search->process, all->search->processes, at->process);
+        x->server = store_process_find(all->search->run->process, all->search->run->processes, at->process);
         *ARRAY_ADD(x->piece, x->pieces) = (struct piece){at->sequence, to->length};
     }
     buffer_add(to, data, MIN(length, KEPT_BYTES - to->length));
@@ -89,7 +89,7 @@ static void exchanges_read(struct exchanges *all)
     struct drd_error ignored = {0};
     const struct flow_handler handler = {all, .bytes = bytes_see};
     struct flow *flow = flow_create(&handler);
-    struct timeline *timeline = timeline_open(all->search->store, &ignored);
+    struct timeline *timeline = timeline_open(all->search->run->store, &ignored);
     struct trace_event event;
     while (timeline && timeline_next(timeline, &event, &ignored) > 0) {
         if (all->search->until && event.time > all->search->until + STAMP_LAG)

@@ -15,9 +15,7 @@ struct odd_answer {
 };
 
 struct odd_search {
-    struct store *store;
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run;
     uint64_t until;      /* the time of the failure; 0: the end of the run */
     const char *message; /* of the failure; may be "" */
 };

@@ -501,19 +501,19 @@ static void majorities_doubt(struct blame *b)
     }
 }
 
-bool blame_run(struct blame *b, struct store *s, const struct store_process *process, size_t processes, uint64_t index,
+bool blame_run(struct blame *b, const struct run *run, uint64_t index,
                struct raft_observer also, struct drd_error *e)
 {
     const struct raft_observer observer[] = {{b, blame_reset, blame_see}, also};
-    const struct raft_reading reading = {s, process, processes, observer, 2, .keep = {index, index}};
+    const struct raft_reading reading = {run, observer, 2, .keep = {index, index}};
     blame_init(b, NULL, index);
     b->model = raft_read(&reading, e);
     b->order = 0;
-    if (store_is_autopsy(s))
+    if (store_is_autopsy(run->store))
         majorities_forget(b);
     if (b->model)
         majorities_doubt(b);
-    bool good = b->model && (!b->events || !b->has_clients || protocol_walk(s, feed_client, b, e));
+    bool good = b->model && (!b->events || !b->has_clients || protocol_walk(run->store, feed_client, b, e));
     if (!good)
         blame_fini(b);
     return good;

@@ -69,7 +69,7 @@ struct blame {
 };
 
 /* False: damaged run. Where the index was never reached, there are no events. */
-bool blame_run(struct blame *b, struct store *s, const struct store_process *process, size_t processes, uint64_t index,
+bool blame_run(struct blame *b, const struct run *run, uint64_t index,
                struct raft_observer also, struct drd_error *e);
 void blame_fini(struct blame *b);
 

@@ -79,7 +79,7 @@ static void spread_see(struct survey *s, struct spread *spread, const struct raf
 
 static uint32_t host_of(const struct survey *s, uint32_t process)
 {
-    const struct store_process *p = store_process_find(s->reading->process, s->reading->processes, process);
+    const struct store_process *p = store_process_find(s->reading->run->process, s->reading->run->processes, process);
     return p ? p->host : 0;
 }
 
@@ -129,9 +129,10 @@ static void suspect_judge(const struct survey *s, const struct suspect *x)
 
 void raft_order_check(const struct raft_reading *reading, struct raft_model *m)
 {
-    if (m->messages || !store_has(reading->store, STORE_STREAMS)) /* A rule about messages needs only its own node. */
+    if (m->messages ||
+        !store_has(reading->run->store, STORE_STREAMS)) /* A rule about messages needs only its own node. */
         return;
-    const bool has_fine_times = store_fact(reading->store, STORE_TIMED_SLEEPS_FACT, NULL, 0);
+    const bool has_fine_times = store_fact(reading->run->store, STORE_TIMED_SLEEPS_FACT, NULL, 0);
     struct survey s = {reading, m, .lag = has_fine_times ? SIMULATED_LAG_NS : RECORDED_LAG_NS};
     for (struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
         if (needs_order(b) && !b->harmless)
@@ -142,14 +143,9 @@ void raft_order_check(const struct raft_reading *reading, struct raft_model *m)
 
     s.spread = xcalloc(m->clusters, sizeof *s.spread);
     const struct raft_observer observer = {&s, .see = fact_see};
-    const struct raft_reading again = {reading->store,
-                                       reading->process,
-                                       reading->processes,
-                                       &observer,
-                                       1,
-                                       .skip_rules = true,
-                                       .like = m,
-                                       .tap = {&s, .arrival = arrival_see, .has_pipes = true}};
+    const struct raft_reading again = {
+        reading->run,       &observer, 1,
+        .skip_rules = true, .like = m, .tap = {&s, .arrival = arrival_see, .has_pipes = true}};
     raft_model_destroy(raft_read(&again, NULL));
     for (size_t i = 0; i < s.suspects; i++)
         suspect_judge(&s, &s.suspect[i]);

@@ -136,7 +136,7 @@ static struct raft_model *model_begin(const struct raft_reading *r, const struct
 {
     struct raft_model *m = raft_model_create();
     m->unjudged = r->skip_rules;
-    raft_model_processes(m, r->process, r->processes);
+    raft_model_processes(m, r->run->process, r->run->processes);
     if (known) {
         raft_shared_copy(&m->shared, &known->shared);
         raft_groups_copy(&m->groups, &known->groups);
@@ -163,13 +163,14 @@ static struct raft_model *pass_run(const struct raft_reading *r, const struct la
     struct pass pass = {.reading = r, .model = model_begin(r, known), .learned = learned};
     pass.evidence = learned ? learned->evidence : known->evidence;
     if (pass.evidence)
-        evidence_reset(pass.evidence, r->store);
+        evidence_reset(pass.evidence, r->run->store);
     const struct walk_listener listener = {&pass, pass_fact, .bytes = r->tap.arrival ? pass_bytes : NULL,
                                            .event = r->event || r->tap.event ? pass_event : NULL,
                                            .parcel = r->tap.arrival ? pass_parcel : NULL};
     const bool is_first = learned && !learned->relays.count;
-    bool is_read = r->unread && is_first ? protocol_walk_unread(r->store, pass_fact, &pass, r->unread, r->latencies, e)
-                                         : protocol_walk_all(r->store, &listener, e);
+    bool is_read = r->unread && is_first
+                       ? protocol_walk_unread(r->run->store, pass_fact, &pass, r->unread, r->latencies, e)
+                       : protocol_walk_all(r->run->store, &listener, e);
     map_free(&pass.beginnings);
     if (!is_read || !raft_model_is_whole(pass.model, e)) {
         raft_model_destroy(pass.model);
@@ -194,12 +195,12 @@ static bool groups_decide(const struct raft_reading *r, struct layout *layout, c
     const bool has_outage = raft_outage_any(&layout->groups);
     const bool needs_files = has_outage || raft_lives_need_files(&layout->groups, m);
     struct storage_links links = {0};
-    if (needs_files && !storage_links_read(&links, r->store, e))
+    if (needs_files && !storage_links_read(&links, r->run->store, e))
         return false;
 
     if (has_outage)
         is_apart |= raft_outage_split(&layout->groups, m, &links);
-    if (!derived_is_hidden(r->store)) /* Earlier releases joined no lives, and their fingerprints stay aliases. */
+    if (!derived_is_hidden(r->run->store)) /* Earlier releases joined no lives, and their fingerprints stay aliases. */
         raft_lives_find(&layout->groups, m, &links);
     storage_links_fini(&links);
     if (!is_apart)
@@ -219,7 +220,7 @@ static struct raft_model *pass_first(const struct raft_reading *r, struct layout
 {
     struct layout expected = {.relays = layout->relays};
     if (!slow_is_chosen(getenv(SLOW_VARIABLE), "layout"))
-        probed_nodes_tell(r->store, r->process, r->processes, probed_node_see, &expected.shared);
+        probed_nodes_tell(r->run, probed_node_see, &expected.shared);
 
     const bool is_expected = expected.shared.processes != 0;
     struct raft_model *m = pass_run(r, is_expected || expected.relays.count ? &expected : NULL, layout, e);
@@ -294,7 +295,7 @@ struct raft_model *raft_read(const struct raft_reading *r, struct drd_error *e)
 
     struct evidence evidence = {0};
     struct layout layout = {.evidence = &evidence};
-    struct raft_division division = {.store = r->store};
+    struct raft_division division = {.store = r->run->store};
     struct raft_model *m = read_with_layout(r, &layout, &division, e);
     if (m) {
         raft_likeness_set(evidence.conduct, m);

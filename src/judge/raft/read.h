@@ -36,9 +36,7 @@ struct raft_tap {
 };
 
 struct raft_reading {
-    struct store *store;
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run;
     const struct raft_observer *observer;
     size_t observers;
 

@@ -36,12 +36,12 @@ static void limit_see(void *context, const struct raft_observation *seen)
     u->time = seen->fact->time;
 }
 
-bool raft_until_run(struct raft_until *u, struct store *s, const struct store_process *process, size_t processes,
-                    const struct raft_until *whole, uint64_t events, struct drd_error *e)
+bool raft_until_run(struct raft_until *u, const struct run *run, const struct raft_until *whole, uint64_t events,
+                    struct drd_error *e)
 {
     struct limit limit = {.until = u, .events = events};
     const struct raft_observer observer = {&limit, limit_reset, limit_see};
-    struct raft_reading reading = {s, process, processes, &observer, .observers = 1};
+    struct raft_reading reading = {run, &observer, .observers = 1};
     if (whole) {
         reading.like = whole->model;
         reading.accepts = limit_accepts;

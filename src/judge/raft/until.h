@@ -14,7 +14,7 @@ struct raft_until {
 
 /* Reads the whole run if `whole` is NULL. Otherwise `whole` is the result of such a call, and only the first `events` events
  * are read. Returns false if the run is damaged. */
-bool raft_until_run(struct raft_until *u, struct store *s, const struct store_process *process, size_t processes,
+bool raft_until_run(struct raft_until *u, const struct run *run,
                     const struct raft_until *whole, uint64_t events, struct drd_error *e);
 void raft_until_fini(struct raft_until *u);
 

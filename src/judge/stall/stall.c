@@ -254,8 +254,8 @@ static struct suspect *suspect_add(struct search *s, const struct stall_period *
 static void suspects_examine(struct search *s)
 {
     struct raft_observer observer[EXAMINED_MOST];
-    const struct raft_reading reading = {s->run->store, s->run->process,    s->run->processes,           observer,
-                                         s->suspects,   .skip_rules = true, .like = s->conclusion->model};
+    const struct raft_reading reading = {s->run, observer, s->suspects, .skip_rules = true,
+                                         .like = s->conclusion->model};
     for (size_t i = 0; i < s->suspects; i++)
         observer[i] = stall_evidence_observer(&s->suspect[i].evidence);
 

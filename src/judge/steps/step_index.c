@@ -124,7 +124,7 @@ struct step_index *step_index_read(struct store *store, const struct step_names 
 {
     struct step_index *index = step_index_create();
     const struct raft_observer observer = step_index_observer(index);
-    struct raft_reading reading = {store, names->process, names->processes, &observer, 1, .skip_rules = true};
+    struct raft_reading reading = {run_of(store, NULL), &observer, 1, .skip_rules = true};
     reading.like = names->model;
     raft_model_destroy(raft_read(&reading, NULL)); /* The run has been read once, so it is not damaged. */
     return index;

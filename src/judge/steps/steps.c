@@ -528,14 +528,13 @@ const struct step_at *steps_around(const struct steps *s, const struct raft_obse
 
 bool steps_read(struct store *store, const struct raft_model *finished, step_fn fn, void *context, struct drd_error *e)
 {
-    const struct store_process *process;
-    size_t processes;
-    if (!store_processes(store, &process, &processes, e))
+    const struct run *run = run_of(store, e);
+    if (!run)
         return false;
 
     struct steps *s = steps_create(fn, context);
     const struct raft_observer observer = steps_observer(s);
-    const struct raft_reading reading = {store, process, processes, &observer, 1, .skip_rules = true, .like = finished};
+    const struct raft_reading reading = {run, &observer, 1, .skip_rules = true, .like = finished};
     struct raft_model *m = raft_read(&reading, e);
     const bool is_read = m != NULL;
     steps_finish(s);

@@ -22,12 +22,12 @@ void view_nodes_add(struct run_nodes *nodes, const struct raft_model *m)
     }
 }
 
-void view_nodes_init(struct run_nodes *nodes, struct store *s, const struct store_process *process, size_t processes)
+void view_nodes_init(struct run_nodes *nodes, const struct run *run)
 {
     struct drd_error ignored = {0}; /* The caller meets any damage itself. */
-    const struct raft_reading reading = {s, process, processes, .skip_rules = true};
-    run_nodes_init(nodes, process, processes);
-    if (!probed_has_nodes(s, process, processes) && !view_is_one_process(process, processes))
+    const struct raft_reading reading = {run, .skip_rules = true};
+    run_nodes_init(nodes, run->process, run->processes);
+    if (!probed_has_nodes(run) && !view_is_one_process(run->process, run->processes))
         return;
 
     struct raft_model *m = raft_read(&reading, &ignored);

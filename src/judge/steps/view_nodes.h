@@ -8,7 +8,7 @@
 /* Whether one process alone made all events. Any cluster is then inside that process. */
 bool view_is_one_process(const struct store_process *process, size_t processes);
 /* As run_nodes_init. It reads the whole run only if the run has probed nodes, or is one process. */
-void view_nodes_init(struct run_nodes *nodes, struct store *s, const struct store_process *process, size_t processes);
+void view_nodes_init(struct run_nodes *nodes, const struct run *run);
 /* For a caller that has the model. */
 void view_nodes_add(struct run_nodes *nodes, const struct raft_model *m);
 /* The node that shows the fact; -1 if the run has no such process. */

@@ -58,8 +58,8 @@ const struct incidents *conclusion_incidents(struct conclusion *c, const struct 
         stopped->process ? (struct flow_at){stopped->process, stopped->sequence, stopped->time, 0} : c->moment.at;
     /* A workload reports a broken promise at once, so all that came before may matter. */
     if (!c->incidents)
-        c->incidents = incidents_read(run->store, run->process, run->processes, end.process ? &end : NULL,
-                                      !c->failure.workload.broken, conclusion_listen(c, run));
+        c->incidents =
+            incidents_read(run, end.process ? &end : NULL, !c->failure.workload.broken, conclusion_listen(c, run));
     if (!c->incidents) {
         c->incidents = xcalloc(1, sizeof *c->incidents);
         c->incidents->end = c->end;
@@ -72,8 +72,7 @@ const struct observed *conclusion_requests(struct conclusion *c, const struct ru
     const struct incidents *incidents = conclusion_incidents(c, run);
     struct observed **o = &c->requests[!is_same_event(until, &c->moment.at)];
     if (!*o || !(*o)->listener.is_done || !is_same_event(until, &(*o)->listener.until))
-        incidents_free(incidents_read(run->store, run->process, run->processes, until->process ? until : NULL, false,
-                                      requests_begin(c, run, until)));
+        incidents_free(incidents_read(run, until->process ? until : NULL, false, requests_begin(c, run, until)));
     return observed_finish(*o, incidents);
 }
 

@@ -6,7 +6,6 @@
 #include "crash/crash_site.h"
 #include "failure/failure.h"
 #include "raft/progress.h"
-#include "store/run.h"
 #include "verdict/moment.h"
 #include "verdict/roles.h"
 #include "verdict/verdict.h"

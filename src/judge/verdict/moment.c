@@ -34,7 +34,7 @@ static const struct failure_item *item_of(const struct moment_run *run)
 
 static struct failing_test test_of(const struct moment_run *run)
 {
-    return (struct failing_test){run->store, run->process, run->processes, run->failure, item_of(run)};
+    return (struct failing_test){run->run, run->failure, item_of(run)};
 }
 
 /* ---- without a replay ---- */
@@ -42,7 +42,8 @@ static struct failing_test test_of(const struct moment_run *run)
 /* NULL unless a test may have written the item. A node's own error does not end the test. */
 static const struct store_process *writer_of(const struct moment_run *run, const struct failure_item *item)
 {
-    const struct store_process *p = item ? store_process_find(run->process, run->processes, item->process) : NULL;
+    const struct store_process *p =
+        item ? store_process_find(run->run->process, run->run->processes, item->process) : NULL;
     return p && store_process_is_helper(p) ? p : NULL;
 }
 
@@ -60,7 +61,7 @@ struct moment moment_of_message(const struct moment_run *run)
         return (struct moment){.source = MOMENT_END};
 
     struct flow_at at = {.process = item->process, .sequence = item->event};
-    if (!stream_time(run->store, at.process, at.sequence, &at.time, NULL))
+    if (!stream_time(run->run->store, at.process, at.sequence, &at.time, NULL))
         return (struct moment){.source = MOMENT_END};
     return (struct moment){.source = MOMENT_MESSAGE, .at = at};
 }
@@ -96,13 +97,13 @@ static bool stored_read(const struct moment_run *run, uint64_t number[STORED])
 {
     char text[STORED * 21] = "";
     char *rest = text;
-    store_fact(run->store, MOMENT_FACT, text, sizeof text);
+    store_fact(run->run->store, MOMENT_FACT, text, sizeof text);
     for (size_t i = 0; i < STORED; i++)
         number[i] = strtoull(rest, &rest, 10);
 
     const struct failure_item *item = item_of(run);
     const bool is_its = item && number[STORED_WRITER] == item->process && number[STORED_PRINTED] == item->event;
-    return number[STORED_VERSION] == VERSION && (is_its || !store_has(run->store, STORE_STREAMS));
+    return number[STORED_VERSION] == VERSION && (is_its || !store_has(run->run->store, STORE_STREAMS));
 }
 
 struct moment moment_load(const struct moment_run *run)
@@ -120,8 +121,8 @@ struct moment moment_load(const struct moment_run *run)
     }
 
     const bool may_have_call = has_call(run, item);
-    const bool is_due = !is_stored || result_can_improve(run->store, MOMENT_FACT, NULL);
-    m.awaits_replay = may_have_call && is_due && store_has(run->store, STORE_STREAMS);
+    const bool is_due = !is_stored || result_can_improve(run->run->store, MOMENT_FACT, NULL);
+    m.awaits_replay = may_have_call && is_due && store_has(run->run->store, STORE_STREAMS);
     if (m.source != MOMENT_MESSAGE)
         return m;
 
@@ -165,9 +166,9 @@ static bool moment_store(const struct moment_run *run, const struct moment *m)
 
     /* The caller reads the run again, and would replay forever if the fact did not come back. */
     uint64_t number[STORED];
-    return derived_store(run->store, &(struct derived_result){MOMENT_FACT, .fact = {{MOMENT_FACT, text}}}, NULL) &&
+    return derived_store(run->run->store, &(struct derived_result){MOMENT_FACT, .fact = {{MOMENT_FACT, text}}}, NULL) &&
            stored_read(run, number) && number[STORED_WAIT] == m->wait &&
-           !result_can_improve(run->store, MOMENT_FACT, NULL);
+           !result_can_improve(run->run->store, MOMENT_FACT, NULL);
 }
 
 bool moment_seek(const struct moment_run *run, const struct moment *m)
@@ -177,13 +178,13 @@ bool moment_seek(const struct moment_run *run, const struct moment *m)
     if (!m->awaits_replay || !failing_call_find(&test, &call))
         return false;
 
-    const uint64_t time = call.event ? time_before(run->store, call.process, call.event) : 0;
+    const uint64_t time = call.event ? time_before(run->run->store, call.process, call.event) : 0;
     return moment_store(run, &(struct moment){.at = {call.process, call.event, time, 0}, .task = call.task});
 }
 
 bool moment_seek_wait(const struct moment_run *run, const struct moment *m)
 {
-    if (m->source != MOMENT_CALL || m->wait || !store_has(run->store, STORE_STREAMS))
+    if (m->source != MOMENT_CALL || m->wait || !store_has(run->run->store, STORE_STREAMS))
         return false;
 
     const struct failing_test test = test_of(run);
@@ -193,18 +194,18 @@ bool moment_seek_wait(const struct moment_run *run, const struct moment *m)
     return moment_store(run, &asked);
 }
 
-struct moment moment_find(struct store *s, const struct store_process *process, size_t processes)
+struct moment moment_find(const struct run *run)
 {
     struct failure failure;
     struct moment m = {.source = MOMENT_NONE};
-    if (!failure_read(&failure, s, process, processes, NULL))
+    if (!failure_read(&failure, run, NULL))
         return m;
 
-    const struct moment_run run = {s, process, processes, &failure};
+    const struct moment_run failed = {run, &failure};
     if (failure.failed)
-        m = moment_load(&run);
-    if (moment_seek(&run, &m))
-        m = moment_load(&run);
+        m = moment_load(&failed);
+    if (moment_seek(&failed, &m))
+        m = moment_load(&failed);
     failure_fini(&failure);
     return m;
 }

@@ -31,9 +31,7 @@ struct moment {
 
 /* A failed run. All of it is borrowed. */
 struct moment_run {
-    struct store *store;
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run;
     const struct failure *failure;
 };
 
@@ -45,7 +43,7 @@ struct moment moment_of_message(const struct moment_run *run);
 bool moment_seek(const struct moment_run *run, const struct moment *m);
 bool moment_seek_wait(const struct moment_run *run, const struct moment *m);
 /* Reads the failure, and replays the test unless the run has the result. For callers without a conclusion. */
-struct moment moment_find(struct store *s, const struct store_process *process, size_t processes);
+struct moment moment_find(const struct run *run);
 
 static inline bool moment_is_known(const struct moment *m)
 {

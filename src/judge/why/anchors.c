@@ -76,8 +76,7 @@ void anchors_facts_prepare(struct why *w, const uint32_t *process, size_t proces
     struct reading r = {w, .steps = steps_create(NULL, NULL)};
     const struct raft_observer observer[] = {steps_observer(r.steps), {&r, .see = fact_see}};
     const struct step_names *n = &w->names;
-    const struct raft_reading all = {w->store, n->process,         n->processes,    observer,
-                                     2,        .skip_rules = true, .like = n->model};
+    const struct raft_reading all = {run_of(w->store, NULL), observer, 2, .skip_rules = true, .like = n->model};
     for (size_t i = 0; i < processes; i++) {
         process_want(w, &r, process[i]);
         incarnations_want(w, &r, process[i]);
@@ -197,7 +196,7 @@ struct anchors *anchors_prepare(struct why *w, struct graph_request *r)
             *ARRAY_ADD(a->item, a->count) = fact[i];
         a->has_socket |= fact[i].source == ANCHOR_OF_SOCKET;
     }
-    const struct probe_request run = {r->store, r->process, r->processes, .progress = r->progress,
+    const struct probe_request run = {r->run->store, r->run->process, r->run->processes, .progress = r->progress,
                                       .is_implicit = r->is_implicit};
     if (a->count)
         origins_read(&a->origins, &run, r->number, r->from, r->until);
@@ -337,7 +336,7 @@ void anchors_bind(struct anchors *a, struct why_graph *g, const struct graph_req
 {
     g->anchors = a;
     if (a->has_socket)
-        a->message = message_bytes_list(r->store, r->number, r->from, r->until, &a->messages);
+        a->message = message_bytes_list(r->run->store, r->number, r->from, r->until, &a->messages);
     if (a->count)
         qsort(a->item, a->count, sizeof *a->item, by_event);
     for (size_t i = 0; i < a->count; i++) {

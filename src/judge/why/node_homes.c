@@ -151,7 +151,7 @@ static struct tracer_visit step_end_cut(struct anchors *a, const struct step_at 
  */
 static const struct anchors *home_anchors_get(struct why *w, const struct field_scope *s, bool has_step)
 {
-    struct graph_request r = {w->store, s->run.process, s->run.processes, s->process, .is_implicit = w->is_implicit};
+    struct graph_request r = {run_of(w->store, NULL), s->process, .is_implicit = w->is_implicit};
     r.until = s->until;
     r.from = has_step ? s->until : s->until + 1;
     const uint64_t window[] = {r.number, r.from, r.until};

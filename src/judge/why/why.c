@@ -52,8 +52,7 @@ void why_fini(struct why *w)
 
 struct code *why_code(struct why *w, uint32_t process, struct drd_error *e)
 {
-    struct code *code =
-        map_get(&w->codes, process) ?: code_open(w->store, w->names.process, w->names.processes, process, w->also, e);
+    struct code *code = map_get(&w->codes, process) ?: code_open(run_of(w->store, NULL), process, w->also, e);
     if (code)
         map_put(&w->codes, process, code);
     return code;
@@ -88,7 +87,7 @@ bool why_widen(const struct why_graph *g)
 static struct why_graph *why_graph_make(struct why *w, struct why_window window, struct drd_error *e)
 {
     char cache[PATH_MAX];
-    struct graph_request r = {w->store, w->names.process, w->names.processes, .number = window.process};
+    struct graph_request r = {run_of(w->store, NULL), .number = window.process};
     r.code = why_code(w, r.number, e);
     if (!r.code)
         return NULL;

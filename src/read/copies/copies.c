@@ -76,16 +76,15 @@ static void tracker_fini(struct tracker *t)
     rebuild_fini(&t->disk);
 }
 
-bool copies_read(struct copies *all, struct store *s, const struct store_process *process, size_t processes,
-                 const struct copies_query *query, struct drd_error *e)
+bool copies_read(struct copies *all, const struct run *run, const struct copies_query *query, struct drd_error *e)
 {
-    struct tracker t = {.all = all, .query = query, .process = process, .processes = processes};
+    struct tracker t = {.all = all, .query = query, .process = run->process, .processes = run->processes};
     t.length = strnlen(query->value, COPIES_VALUE_MOST);
     *all = (struct copies){.doubt = t.length < COPIES_VALUE_LEAST ? COPIES_TOO_SHORT : COPIES_NO_CONTENT};
-    if (t.length < COPIES_VALUE_LEAST || redact_is(s))
+    if (t.length < COPIES_VALUE_LEAST || redact_is(run->store))
         return true;
 
-    disk_effects_load(&all->effects, s);
+    disk_effects_load(&all->effects, run->store);
 
     const struct rebuild_observer observer = {.context = &t,
                                               .event = on_event,
@@ -96,7 +95,7 @@ bool copies_read(struct copies *all, struct store *s, const struct store_process
                                               .synced = places_synced,
                                               .named = paths_changed,
                                               .passed = receipts_see};
-    const bool ok = rebuild_observe(&t.disk, s, &observer, e);
+    const bool ok = rebuild_observe(&t.disk, run->store, &observer, e);
     copies_finish(&t);
     tracker_fini(&t);
     if (t.has_unknown_fault) {

@@ -105,8 +105,7 @@ struct copies {
 };
 
 /* `process` is the list of store_processes, and must outlive the result. Call copies_fini whatever the result is. */
-bool copies_read(struct copies *all, struct store *s, const struct store_process *process, size_t processes,
-                 const struct copies_query *query, struct drd_error *e);
+bool copies_read(struct copies *all, const struct run *run, const struct copies_query *query, struct drd_error *e);
 void copies_fini(struct copies *all);
 
 #endif

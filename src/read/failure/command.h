@@ -6,9 +6,9 @@
 
 /* Each program that the command executed is a process of its own. Returns the last one, or NULL if there is none.
  * `first` may be NULL, or receives the first one. */
-const struct store_process *failure_command(struct store *s, const struct store_process *process, size_t count,
-                                            bool is_as_before, const struct store_process **first);
+const struct store_process *failure_command(const struct run *run, bool is_as_before,
+                                            const struct store_process **first);
 /* Whether process 1 is a node of --node, and not the command. */
-bool failure_begins_with_node(struct store *s, const struct store_process *process, size_t count);
+bool failure_begins_with_node(const struct run *run);
 
 #endif

@@ -159,7 +159,8 @@ static void tell_command(const struct endings *n, struct store *s, struct failur
 {
     char text[16] = "";
     struct failure_ending *c = &f->command;
-    const struct store_process *first = NULL, *p = failure_command(s, n->process, n->count, n->is_as_before, &first);
+    const struct store_process *first = NULL,
+                               *p = failure_command(&(struct run){s, n->process, n->count}, n->is_as_before, &first);
     if (p) {
         c->process = p->number;
         c->event = last_event(p);

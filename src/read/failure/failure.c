@@ -220,16 +220,15 @@ static void promise_put(struct failure *f, const struct workload_event *broken)
     f->failed = true;
 }
 
-bool failure_read_by(struct failure *f, struct store *s, const struct store_process *process, size_t count,
-                     unsigned former, struct drd_error *e)
+bool failure_read_by(struct failure *f, const struct run *run, unsigned former, struct drd_error *e)
 {
     struct endings n;
     *f = (struct failure){.former = former};
-    endings_init(&n, process, count);
+    endings_init(&n, run->process, run->processes);
     n.is_as_before = former & FAILURE_OLD_ENDS;
-    n.begins_with_node = !n.is_as_before && failure_begins_with_node(s, process, count);
+    n.begins_with_node = !n.is_as_before && failure_begins_with_node(run);
     struct workload_log workload = {0};
-    const bool good = workload_log_read(&workload, s, process, count, e) && read_run(f, s, &n, &workload, e);
+    const bool good = workload_log_read(&workload, run, e) && read_run(f, run->store, &n, &workload, e);
     f->endings = (struct failure_endings){n.status, n.sent, n.conduct, former & FAILURE_OLD_CHOICE, n.begins_with_node};
     f->workload = workload;
     if (!good) {
@@ -237,7 +236,7 @@ bool failure_read_by(struct failure *f, struct store *s, const struct store_proc
         return false;
     }
 
-    stop_tell(f, s, &n);
+    stop_tell(f, run->store, &n);
     if (workload.broken) {
         promise_put(f, workload.broken);
     } else if (workload_is_unchecked(&f->workload)) {
@@ -247,13 +246,13 @@ bool failure_read_by(struct failure *f, struct store *s, const struct store_proc
     return true;
 }
 
-void failure_read_threads(struct failure *f, struct store *s, const struct store_process *process, size_t count)
+void failure_read_threads(struct failure *f, const struct run *run)
 {
     assert(!f->item && !f->thread);
     struct endings n;
     struct failure read = {0};
-    endings_init(&n, process, count);
-    if (read_items(&read, s, &n, 0, NULL)) {
+    endings_init(&n, run->process, run->processes);
+    if (read_items(&read, run->store, &n, 0, NULL)) {
         f->thread = read.thread;
         f->threads = read.threads;
         read.thread = NULL;
@@ -262,10 +261,9 @@ void failure_read_threads(struct failure *f, struct store *s, const struct store
     failure_fini(&read);
 }
 
-bool failure_read(struct failure *f, struct store *s, const struct store_process *process, size_t count,
-                  struct drd_error *e)
+bool failure_read(struct failure *f, const struct run *run, struct drd_error *e)
 {
-    return failure_read_by(f, s, process, count, 0, e);
+    return failure_read_by(f, run, 0, e);
 }
 
 static void read_text(struct failure *f, const char *text, struct passages *passages)

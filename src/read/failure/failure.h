@@ -212,10 +212,8 @@ struct failure {
 
 /* Find it in what the processes of a run wrote. Reads all their output, in constant memory. `process` is the
  * run's, as store_processes gives it. False: damaged run; nothing needs to be freed then. */
-bool failure_read(struct failure *f, struct store *s, const struct store_process *process, size_t count,
-                  struct drd_error *e);
-bool failure_read_by(struct failure *f, struct store *s, const struct store_process *process, size_t count,
-                     unsigned former, struct drd_error *e);
+bool failure_read(struct failure *f, const struct run *run, struct drd_error *e);
+bool failure_read_by(struct failure *f, const struct run *run, unsigned former, struct drd_error *e);
 /* The same for the output of one process that failed. */
 void failure_read_text(struct failure *f, const char *text);
 /* The same for what one test printed, or what a report has of it. This also keeps the passages. */

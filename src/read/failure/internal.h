@@ -304,7 +304,7 @@ void runtimes_see_node(struct said *w, struct voice *v, const char *line); /* af
 void threads_see_heading(struct voice *v, const char *line); /* likewise */
 void threads_collect(struct said *w);                        /* before survived.c forgets exceptions */
 /* failure.c: fills in f->thread, in a run whose output was not read. */
-void failure_read_threads(struct failure *f, struct store *s, const struct store_process *process, size_t count);
+void failure_read_threads(struct failure *f, const struct run *run);
 
 /* begun.c */
 void begun_see(struct said *w, struct voice *v, unsigned action, const struct match *m);

@@ -140,19 +140,19 @@ static int by_time(const void *one, const void *other)
     return NUMBER_ORDER(a->item.event, b->item.event);
 }
 
-void failure_threads_find(struct failure *f, struct store *s, const struct store_process *process, size_t count)
+void failure_threads_find(struct failure *f, const struct run *run)
 {
     bool has_marks = false;
-    for (size_t i = 0; !f->item && !has_marks && i < count; i++)
-        has_marks = has_mark(s, &process[i]);
+    for (size_t i = 0; !f->item && !has_marks && i < run->processes; i++)
+        has_marks = has_mark(run->store, &run->process[i]);
     if (has_marks)
-        failure_read_threads(f, s, process, count);
+        failure_read_threads(f, run);
 
     assert(f->threads <= FAILURE_THREADS);
     const size_t candidates = f->threads;
     f->threads = 0;
     for (size_t i = 0; i < candidates; i++) {
-        if (has_ended(s, &f->thread[i]))
+        if (has_ended(run->store, &f->thread[i]))
             f->thread[f->threads++] = f->thread[i];
     }
     if (f->threads)

@@ -24,6 +24,6 @@ struct failure_thread {
 
 /* Leaves in f->thread only the threads that ended, the earliest first. Reads the output of a run that passed, if
  * failure_read has not. A run that cannot be read has none. */
-void failure_threads_find(struct failure *f, struct store *s, const struct store_process *process, size_t count);
+void failure_threads_find(struct failure *f, const struct run *run);
 
 #endif

@@ -181,22 +181,23 @@ static const struct workload_event *first_of(const struct workload_log *log, enu
     return NULL;
 }
 
-bool workload_log_read(struct workload_log *log, struct store *s, const struct store_process *process, size_t count,
-                       struct drd_error *e)
+bool workload_log_read(struct workload_log *log, const struct run *run, struct drd_error *e)
 {
     /* A redacted run has lost its output. That does not mean that its set-up failed. */
-    *log = (struct workload_log){.is_expected = store_fact(s, WORKLOAD_EXPECTED_FACT, NULL, 0) && !redact_is(s)};
-    if (workload_index_is_empty(s))
+    *log = (struct workload_log){.is_expected =
+                                     store_fact(run->store, WORKLOAD_EXPECTED_FACT, NULL, 0) && !redact_is(run->store)};
+    if (workload_index_is_empty(run->store))
         return true;
 
-    bool *may_relay = xcalloc(count + 1, sizeof *may_relay);
+    bool *may_relay = xcalloc(run->processes + 1, sizeof *may_relay);
     bool good = true;
-    for (size_t i = 0; good && i < count; i++)
-        good = !workload_index_has(s, process[i].number) || process_read(log, s, process[i].number, &may_relay[i], e);
+    for (size_t i = 0; good && i < run->processes; i++)
+        good = !workload_index_has(run->store, run->process[i].number) ||
+               process_read(log, run->store, run->process[i].number, &may_relay[i], e);
     events_sort(log);
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < run->processes; i++) {
         if (may_relay[i])
-            relayed_drop(log, process[i].number);
+            relayed_drop(log, run->process[i].number);
     }
     free(may_relay);
     if (!good) {
@@ -204,11 +205,11 @@ bool workload_log_read(struct workload_log *log, struct store *s, const struct s
         return false;
     }
 
-    late_promises_drop(log, s, failure_command(s, process, count, false, NULL));
+    late_promises_drop(log, run->store, failure_command(run, false, NULL));
     log->ready = first_of(log, WORKLOAD_READY);
     log->broken = first_of(log, WORKLOAD_BROKEN);
     log->unchecked = first_of(log, WORKLOAD_UNCHECKED);
-    broken_time_correct(log, s, store_processes_begin(process, count));
+    broken_time_correct(log, run->store, store_processes_begin(run->process, run->processes));
     return true;
 }
 

@@ -24,8 +24,7 @@ struct workload_log {
 };
 
 /* Reads only the streams that contain such lines. False: the run is damaged, and nothing needs to be freed. */
-bool workload_log_read(struct workload_log *log, struct store *s, const struct store_process *process, size_t count,
-                       struct drd_error *e);
+bool workload_log_read(struct workload_log *log, const struct run *run, struct drd_error *e);
 void workload_log_fini(struct workload_log *log);
 
 /* The run has a workload, whether or not that got far. */

@@ -109,12 +109,11 @@ static void finish(struct collector *c, struct store *s, bool may_have_teardown,
     map_fini(&c->by_pid);
 }
 
-struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes,
-                                 const struct flow_at *until, bool may_have_teardown,
+struct incidents *incidents_read(const struct run *run, const struct flow_at *until, bool may_have_teardown,
                                  struct exchange_listener *listener)
 {
     struct incidents *all = xcalloc(1, sizeof *all);
-    if (!store_has(s, STORE_STREAMS)) {
+    if (!store_has(run->store, STORE_STREAMS)) {
         all->end = INCIDENT_NEVER;
         return all;
     }
@@ -128,19 +127,19 @@ struct incidents *incidents_read(struct store *s, const struct store_process *pr
     c->complaints = all->complaints = xcalloc(1, sizeof *all->complaints);
     c->exchanges.listener = listener;
     c->stops_early = until != NULL;
-    c->process = process;
-    c->processes = processes;
+    c->process = run->process;
+    c->processes = run->processes;
     c->flow = flow_create(&handler);
     lives_init(c);
 
-    const bool good = read_events(c, s, until, &all->end);
+    const bool good = read_events(c, run->store, until, &all->end);
     /* A hung server has no events, but a snapshot of a live run shows it until the cut. */
-    const bool reaches_cut = !until && store_fact(s, LIVE_COPY_FACT, NULL, 0);
-    for (size_t i = 0; reaches_cut && i < processes; i++)
-        all->end = MAX(all->end, process[i].end);
+    const bool reaches_cut = !until && store_fact(run->store, LIVE_COPY_FACT, NULL, 0);
+    for (size_t i = 0; reaches_cut && i < run->processes; i++)
+        all->end = MAX(all->end, run->process[i].end);
     if (good && until)
-        read_last_words(c, s, until, all->end);
-    finish(c, s, may_have_teardown, all);
+        read_last_words(c, run->store, until, all->end);
+    finish(c, run->store, may_have_teardown, all);
     free(c);
     if (good)
         return all;

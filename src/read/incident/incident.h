@@ -153,8 +153,7 @@ struct exchange_listener;
 
 /* Reads the run up to the event `until`, of which process and sequence are set (NULL: all of it). `process` is the list
  * of store_processes, and must outlive the result. A run without streams has no incidents. NULL: the run is damaged. */
-struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes,
-                                 const struct flow_at *until, bool may_have_teardown,
+struct incidents *incidents_read(const struct run *run, const struct flow_at *until, bool may_have_teardown,
                                  struct exchange_listener *listener);
 void incidents_free(struct incidents *all); /* accepts NULL */
 

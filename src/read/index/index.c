@@ -637,13 +637,12 @@ void index_destroy(struct index *x)
 
 static uint64_t events_total(struct store *s)
 {
-    const struct store_process *p = NULL;
-    size_t count = 0;
+    const struct run *run = run_of(s, NULL);
     uint64_t total = 0;
-    if (!store_processes(s, &p, &count, NULL))
+    if (!run)
         return 0;
-    for (size_t i = 0; i < count; i++)
-        total += p[i].events;
+    for (size_t i = 0; i < run->processes; i++)
+        total += run->process[i].events;
     return total;
 }
 

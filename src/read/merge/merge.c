@@ -65,7 +65,7 @@ static bool stop_read(struct recording *r, struct store *s, struct drd_error *e)
     struct failure f;
     if (r->exit_status <= 0)
         return true;
-    if (!failure_read(&f, s, r->process, r->processes, e))
+    if (!failure_read(&f, run_of(s, NULL), e))
         return false;
     r->has_stopped_well = f.stop == STOP_SERVERS;
     r->has_stopped_badly = f.stop == STOP_CRASH || f.stop == STOP_TEST;

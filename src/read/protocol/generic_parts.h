@@ -126,7 +126,7 @@ static inline bool generic_is_request(const struct generic_message *m)
 }
 
 /* generic_pass.c. False: the run is damaged. */
-bool generic_collect(struct generic *g, struct store *s, const struct store_process *process, size_t processes);
+bool generic_collect(struct generic *g, const struct run *run);
 
 /* Equal addresses give the same pointer. "": the address is unknown, or leaves the port to the kernel. */
 const char *generic_address(struct generic *g, const struct flow_address *a);

@@ -275,9 +275,9 @@ static bool on_event(void *context, const struct trace_event *event)
     return p->held <= GENERIC_HELD_MOST;
 }
 
-bool generic_collect(struct generic *g, struct store *s, const struct store_process *process, size_t processes)
+bool generic_collect(struct generic *g, const struct run *run)
 {
-    struct pass p = {g, process, .processes = processes};
+    struct pass p = {g, run->process, .processes = run->processes};
     const struct walk_listener listener = {.context = &p,
                                            .content = on_content,
                                            .frame = on_frame,
@@ -285,13 +285,13 @@ bool generic_collect(struct generic *g, struct store *s, const struct store_proc
                                            .freed = on_freed,
                                            .event = on_event,
                                            .parcel = on_parcel};
-    map_put(&p.directories, 0, store_fact_text(s, "directory"));
-    for (size_t i = 0; i < processes; i++) {
-        generic_process(g, process[i].number)->parent = process[i].parent;
-        if (!store_process_is_helper(&process[i]))
-            generic_process(g, process[i].number)->name = process[i].node;
+    map_put(&p.directories, 0, store_fact_text(run->store, "directory"));
+    for (size_t i = 0; i < run->processes; i++) {
+        generic_process(g, run->process[i].number)->parent = run->process[i].parent;
+        if (!store_process_is_helper(&run->process[i]))
+            generic_process(g, run->process[i].number)->name = run->process[i].node;
     }
-    const bool is_read = protocol_walk_all(s, &listener, NULL);
+    const bool is_read = protocol_walk_all(run->store, &listener, NULL);
     generic_parcels_decode(g, &p.parcels);
     for (size_t i = 0; i < p.schemas.capacity; i++)
         json_decref(p.schemas.slot[i].value);

@@ -58,16 +58,15 @@ bool generic_doubts(struct store *s, unsigned *doubts)
 
 bool generic_read(struct store *s)
 {
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run = run_of(s, NULL);
     const struct reading before = reading_load(s);
     /* The user may have added the missing .proto file. */
-    if ((before.is_current && !(before.doubts & DOUBT_SCHEMA)) || !store_processes(s, &process, &processes, NULL))
+    if ((before.is_current && !(before.doubts & DOUBT_SCHEMA)) || !run)
         return false;
 
     char *schema = store_fact_text(s, SCHEMA_FACT);
     struct generic g = {.kept_schema = json_loads(schema, 0, NULL), .used_schema = json_object()};
-    const bool is_collected = generic_collect(&g, s, process, processes);
+    const bool is_collected = generic_collect(&g, run);
     generic_interpret(&g);
     const bool is_new =
         is_collected && !(before.doubts & g.doubts & DOUBT_SCHEMA) && facts_store(&g, s) && g.doubts != DOUBT_EMPTY;

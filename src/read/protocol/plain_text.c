@@ -35,9 +35,7 @@ struct link {
 
 struct making {
     struct plain_text *out;
-    struct store *store;
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run;
     struct tls_party *party;
     bool has_text;
 };
@@ -113,10 +111,10 @@ static const struct tls_key *key_candidate(void *context, size_t i)
 
 static void holder_note(struct making *m, struct link *l, const struct flow_end *end, const struct flow_at *at)
 {
-    const struct store_process *p = store_process_find(m->process, m->processes, at->process);
+    const struct store_process *p = store_process_find(m->run->process, m->run->processes, at->process);
     if (!p)
         return;
-    struct tls_party *party = &m->party[p - m->process];
+    struct tls_party *party = &m->party[p - m->run->process];
     size_t i = 0;
     while (i < l->holders && l->holder[i].party != party)
         i++;
@@ -186,7 +184,7 @@ static void records_add(struct making *m, struct link *l)
         struct buffer *plain = &l->stream[side].plain;
         if (!plain->length)
             continue;
-        mask_bytes(m->store, plain->data, plain->length);
+        mask_bytes(m->run->store, plain->data, plain->length);
         *ARRAY_ADD(out->text, out->texts) = plain->data;
         *plain = (struct buffer){0};
         m->has_text = true;
@@ -238,16 +236,15 @@ static int by_event(const void *left, const void *right)
     return NUMBER_ORDER(a->position, b->position);
 }
 
-bool plain_text_make(struct plain_text *out, struct store *s, const struct store_process *process, size_t processes,
-                     struct tls_party *party, struct drd_error *e)
+bool plain_text_make(struct plain_text *out, const struct run *run, struct tls_party *party, struct drd_error *e)
 {
-    struct making m = {out, s, process, processes, party, false};
+    struct making m = {out, run, party, false};
     const struct flow_handler handler = {.context = &m, .bytes = on_bytes, .freed = on_freed};
     *out = (struct plain_text){0};
-    for (size_t i = 0; i < processes; i++)
+    for (size_t i = 0; i < run->processes; i++)
         party[i].has_unread = false;
 
-    const bool is_read = flow_read_all(s, &handler, NULL, e);
+    const bool is_read = flow_read_all(run->store, &handler, NULL, e);
     if (m.has_text)
         qsort(out->record, out->records, sizeof *out->record, by_event);
     else

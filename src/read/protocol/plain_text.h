@@ -39,8 +39,7 @@ struct plain_text {
 };
 
 /* Reads the run and decrypts what the keys fit. Secrets are masked. `party` is by index into the processes. */
-bool plain_text_make(struct plain_text *out, struct store *s, const struct store_process *process, size_t processes,
-                     struct tls_party *party, struct drd_error *e);
+bool plain_text_make(struct plain_text *out, const struct run *run, struct tls_party *party, struct drd_error *e);
 /* Also discards the run's index, whose messages were made of ciphertext. */
 bool plain_text_store(const struct plain_text *t, struct store *s, const char *problem, struct drd_error *e);
 void plain_text_fini(struct plain_text *t);

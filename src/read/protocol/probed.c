@@ -95,14 +95,13 @@ bool probed_tell(struct probed *p, const struct trace_event *event, raft_fact_fn
     return found == 0;
 }
 
-void probed_nodes_tell(struct store *s, const struct store_process *process, size_t processes, raft_fact_fn fn,
-                       void *context)
+void probed_nodes_tell(const struct run *run, raft_fact_fn fn, void *context)
 {
     struct trace_event start = {0};
-    struct probed p = {records_open(s), .event = &start, .fn = fn, .context = context};
+    struct probed p = {records_open(run->store), .event = &start, .fn = fn, .context = context};
     struct derived_record r;
-    for (size_t i = 0; p.records && i < processes; i++) {
-        start.process = process[i].number;
+    for (size_t i = 0; p.records && i < run->processes; i++) {
+        start.process = run->process[i].number;
         while (derived_next(p.records, start.process, UINT64_MAX, &r) > 0) {
             if (r.channel == PROBED_STATED && facts_begin_with(r.data, r.length, RAFT_FACT_NODE))
                 facts_decode(r.data, r.length, (int)r.position, fact_place, &p);
@@ -117,10 +116,10 @@ static void node_see(void *has_nodes, const struct raft_fact *fact)
     *(bool *)has_nodes |= fact_is_probed(fact);
 }
 
-bool probed_has_nodes(struct store *s, const struct store_process *process, size_t processes)
+bool probed_has_nodes(const struct run *run)
 {
     bool has_nodes = false;
-    probed_nodes_tell(s, process, processes, node_see, &has_nodes);
+    probed_nodes_tell(run, node_see, &has_nodes);
     return has_nodes;
 }
 

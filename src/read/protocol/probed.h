@@ -67,10 +67,9 @@ void probed_close(struct probed *p);         /* accepts NULL */
 /* Reports the facts that precede this event. False if they are damaged. */
 bool probed_tell(struct probed *p, const struct trace_event *event, raft_fact_fn fn, void *context);
 /* Reports only the facts that name nodes, process by process, without their events. That needs no walk. */
-void probed_nodes_tell(struct store *s, const struct store_process *process, size_t processes, raft_fact_fn fn,
-                       void *context);
+void probed_nodes_tell(const struct run *run, raft_fact_fn fn, void *context);
 /* Whether probes have read a node in one of these processes. */
-bool probed_has_nodes(struct store *s, const struct store_process *process, size_t processes);
+bool probed_has_nodes(const struct run *run);
 /* Whether the probe file was guessed, and nobody has checked it. */
 bool probed_is_guessed(struct store *s);
 bool probed_is_whole(const struct probed *p, uint32_t process);

@@ -52,17 +52,16 @@ static void row_add(struct blend *b, const struct derived_record *r)
 
 struct blend *blend_open(struct store *s, struct join_result join, struct fact_sink to)
 {
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run = run_of(s, NULL);
     struct derived_record r;
-    if (!store_processes(s, &process, &processes, NULL))
+    if (!run)
         return NULL;
 
     struct blend *b = xmemdup(&(struct blend){.join = join, .to = to}, sizeof *b);
     b->lacks_files = store_fact(s, JOIN_ASKED_FACT, NULL, 0);
     struct derived *rows = derived_open(s, DERIVED_JOIN);
-    for (size_t i = 0; rows && i < processes; i++) {
-        if (derived_next(rows, process[i].number, 0, &r) > 0 && r.length == sizeof(struct join_row))
+    for (size_t i = 0; rows && i < run->processes; i++) {
+        if (derived_next(rows, run->process[i].number, 0, &r) > 0 && r.length == sizeof(struct join_row))
             row_add(b, &r);
     }
     derived_close(rows);

@@ -49,10 +49,8 @@ struct gap {
 };
 
 struct pass {
-    struct store *store;
+    const struct run *run;
     const struct suite *suite; /* NULL until a process has several nodes */
-    const struct store_process *process;
-    size_t processes;
     struct state_tails tails;
     bool knows_tails; /* All lines were seen once. */
     struct state_survey survey;
@@ -75,7 +73,7 @@ struct pass {
 /* A test may pass its nodes' output on, or print their logs at its end. A shell does that in a forked child. */
 static bool has_read(const struct pass *p, uint32_t number, const char *id)
 {
-    const struct store_process *own = store_process_find(p->process, p->processes, number);
+    const struct store_process *own = store_process_find(p->run->process, p->run->processes, number);
     const bool is_subshell = own && own->forked && !map_get(&p->senders, number);
     return map_get(&p->readers, map_pair_key(number, map_text_key(id))) ||
            (is_subshell && map_get(&p->readers, map_pair_key(own->parent, map_text_key(id))));
@@ -188,7 +186,7 @@ static void line_use(struct pass *p, const struct output_line *out, const char *
     if (!refusal && p->survey.ids.count > IDS_MOST)
         refusal = TOO_MANY_IDS;
 
-    const struct store_process *process = store_process_find(p->process, p->processes, out->at.process);
+    const struct store_process *process = store_process_find(p->run->process, p->run->processes, out->at.process);
     if (process && process->node && may_be_node(p, process)) {
         const char *problem = refusal ?: omission_of(p);
         if (*problem)
@@ -205,7 +203,7 @@ static void line_use(struct pass *p, const struct output_line *out, const char *
 static void survey_see(struct pass *p, const struct flow_at *at, const struct state_line *line)
 {
     if (!p->suite && map_get(&p->survey.shared, at->process))
-        p->suite = suite_of(p->store);
+        p->suite = suite_of(p->run->store);
     const struct suite_test *test = p->suite ? suite_test_at(p->suite, at->process, at->sequence) : NULL;
     if (test)
         generations_see_test(&p->survey.generations, at->process, test->number);
@@ -243,7 +241,7 @@ static void line_see(void *context, const struct output_line *out)
 static void watched_line_see(void *context, const struct flow_at *at, struct state_line *line, bool is_usable)
 {
     struct pass *p = context;
-    const struct store_process *process = store_process_find(p->process, p->processes, at->process);
+    const struct store_process *process = store_process_find(p->run->process, p->run->processes, at->process);
     if (!p->nodes.survey) {
         if (is_usable)
             survey_see(p, at, line);
@@ -310,18 +308,19 @@ static bool lines_survey(struct pass *p, struct store *s)
 static bool has_silent_node(const struct pass *p)
 {
     struct map ancestors = {0}, names = {0}, programs = {0};
-    for (const struct store_process *own = p->process; own < p->process + p->processes; own++) {
+    for (const struct store_process *own = p->run->process; own < p->run->process + p->run->processes; own++) {
         if (!map_get(&p->survey.processes, own->number))
             continue;
         map_put(&names, map_text_key(own->node), &names);
         map_put(&programs, map_text_key(own->exe), &programs);
         const struct store_process *up = own;
-        for (; up && !map_get(&ancestors, up->number); up = store_process_find(p->process, p->processes, up->parent))
+        for (; up && !map_get(&ancestors, up->number);
+             up = store_process_find(p->run->process, p->run->processes, up->parent))
             map_put(&ancestors, up->number, &ancestors);
     }
 
     bool has_one = false;
-    for (const struct store_process *own = p->process; own < p->process + p->processes; own++) {
+    for (const struct store_process *own = p->run->process; own < p->run->process + p->run->processes; own++) {
         const bool may_hide_node =
             map_get(&programs, map_text_key(own->exe)) && !map_get(&p->watch.loaded, own->number);
         if (!map_get(&ancestors, own->number) && !map_get(&names, map_text_key(own->node)))
@@ -422,14 +421,12 @@ static bool flags_load(struct store *s, unsigned long *flags)
 bool state_derive(struct store *s)
 {
     unsigned long flags;
-    const struct store_process *process;
-    struct pass p = {.store = s};
+    struct pass p = {.run = run_of(s, NULL)};
     assert(!derived_is_hidden(s));
-    if (flags_load(s, &flags) || !store_processes(s, &process, &p.processes, NULL))
+    if (flags_load(s, &flags) || !p.run)
         return false;
 
-    p.process = process;
-    p.watch = (struct watch){process, p.processes, .steps = {.context = &p, .step = watched_line_see}};
+    p.watch = (struct watch){p.run->process, p.run->processes, .steps = {.context = &p, .step = watched_line_see}};
     watch_begin(&p.watch, s);
     const bool is_surveyed = lines_survey(&p, s);
     p.nodes.survey = &p.survey;

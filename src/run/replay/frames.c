@@ -83,7 +83,7 @@ static bool drive(struct stack *s, struct drd_error *e)
         .allowance = allowance_begin("the stack", s->process, s->count),
         .at_event = on_event, .is_implicit = true, .context = s,
     };
-    struct replay *r = s->replay = replay_create(s->store, s->process, s->count, &options, &failure);
+    struct replay *r = s->replay = replay_create(run_of(s->store, NULL), &options, &failure);
     bool ok = r && replay_run(r, &failure);
     if (ok && !s->frames && !*s->note)
         note_outcome(s, replay_result(r, target));
@@ -118,11 +118,11 @@ static void give(const struct stack *s, struct replay_frame *out, size_t max, si
     memcpy(note, s->note, STACK_NOTE);
 }
 
-static struct stack *stack_create(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
+static struct stack *stack_create(const struct run *run, uint32_t process,
                                   uint64_t sequence)
 {
     struct stack *stack = xmalloc(sizeof *stack);
-    *stack = (struct stack){ .store = s, .process = processes, .count = count, .number = process, .sequence = sequence };
+    *stack = (struct stack){ .store = run->store, .process = run->process, .count = run->processes, .number = process, .sequence = sequence };
     return stack;
 }
 
@@ -141,16 +141,16 @@ void replay_frames_live(const struct replay_file *file, struct replay_frame *out
     stack_destroy(s);
 }
 
-bool replay_frames(struct store *s, const struct store_process *processes, size_t count, uint32_t process, uint64_t sequence,
+bool replay_frames(const struct run *run, uint32_t process, uint64_t sequence,
                    struct replay_frame *out, size_t max, size_t *found, char note[256], struct drd_error *e)
 {
     *found = 0;
     *note = 0;
-    size_t i = replay_plan_index(processes, count, process);
-    if (i == count || sequence > processes[i].events)
+    size_t i = replay_plan_index(run->process, run->processes, process);
+    if (i == run->processes || sequence > run->process[i].events)
         return error_set(e, DRD_EXIT_FATAL, "no event %llu of process %u", (unsigned long long)sequence, process);
-    struct stack *kept = stack_create(s, processes, count, process, sequence);
-    struct stack *fresh = stack_create(s, processes, count, process, sequence);
+    struct stack *kept = stack_create(run, process, sequence);
+    struct stack *fresh = stack_create(run, process, sequence);
     bool known = kept_read(kept);
     bool ok = (known && !kept->improvable) || read_stack(fresh, e);
     if (ok)
@@ -160,11 +160,11 @@ bool replay_frames(struct store *s, const struct store_process *processes, size_
     return ok;
 }
 
-bool replay_frames_visit(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
+bool replay_frames_visit(const struct run *run, uint32_t process,
                          uint64_t sequence, stack_visitor *visit, void *context)
 {
     struct drd_error ignored = { 0 };
-    struct stack *stack = stack_create(s, processes, count, process, sequence);
+    struct stack *stack = stack_create(run, process, sequence);
     stack->visit = visit;
     stack->context = context;
     const bool is_found = read_stack(stack, &ignored) && stack->frames;

@@ -60,13 +60,13 @@ size_t replay_frames_native(const struct replay_frame *frame, size_t frames);
  * its Python frames. In a JVM, the Java frames follow the native ones, without the JDK's own.
  * Kept frames are given without looking at the programs. `note` says in one line why there are none, or what
  * would give their lines, else "". Takes ten seconds at most. False only for a damaged run file and the like. */
-bool replay_frames(struct store *s, const struct store_process *processes, size_t count, uint32_t process, uint64_t sequence,
+bool replay_frames(const struct run *run, uint32_t process, uint64_t sequence,
                    struct replay_frame *out, size_t max, size_t *found, char note[256], struct drd_error *e);
 
 /* The same, but it always replays, and calls `visit` while the files of the stack exist. False: there is no stack. */
 struct stack;
 typedef void stack_visitor(void *context, const struct stack *stack);
-bool replay_frames_visit(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
+bool replay_frames_visit(const struct run *run, uint32_t process,
                          uint64_t sequence, stack_visitor *visit, void *context);
 
 /* The stack of a process that waits inside the shim now, whatever its program is: of the files that /proc says are mapped. Call it

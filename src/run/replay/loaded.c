@@ -126,13 +126,13 @@ static void event_see(struct reader *r, const struct trace_event *event)
         read_see(r, map_get(&r->open, descriptor), event->output[1]);
 }
 
-void loaded_read(struct loaded *l, struct store *s, const struct store_process *process, size_t processes)
+void loaded_read(struct loaded *l, const struct run *run)
 {
-    *l = (struct loaded){.is_partial = !store_has(s, STORE_STREAMS)};
-    struct reader r = {.loaded = l, .store = s};
-    for (r.process = process; r.process < process + processes; r.process++) {
+    *l = (struct loaded){.is_partial = !store_has(run->store, STORE_STREAMS)};
+    struct reader r = {.loaded = l, .store = run->store};
+    for (r.process = run->process; r.process < run->process + run->processes; r.process++) {
         struct trace_event event;
-        struct stream *stream = stream_open(s, r.process->number, NULL);
+        struct stream *stream = stream_open(run->store, r.process->number, NULL);
         int more = -1;
         while (stream && (more = stream_next_wanted(stream, &event, is_wanted, &r, NULL)) == 1)
             event_see(&r, &event);

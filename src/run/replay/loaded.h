@@ -20,7 +20,7 @@ struct loaded {
     bool is_partial;  /* The content of some file is not known. */
 };
 
-void loaded_read(struct loaded *l, struct store *s, const struct store_process *process, size_t processes);
+void loaded_read(struct loaded *l, const struct run *run);
 void loaded_fini(struct loaded *l);
 
 #endif

@@ -121,15 +121,15 @@ static void order_groups(struct replay *r)
         qsort_r(r->plan.group, r->plan.groups, sizeof *r->plan.group, by_length, r);
 }
 
-struct replay *replay_create(struct store *s, const struct store_process *processes, size_t count,
+struct replay *replay_create(const struct run *run,
                              const struct replay_options *options, struct drd_error *e)
 {
     struct replay *r = xmalloc(sizeof *r);
-    *r = (struct replay){ .store = s, .process = processes, .count = count, .options = *options };
+    *r = (struct replay){ .store = run->store, .process = run->process, .count = run->processes, .options = *options };
     make_tables(r);
     bool *wanted = choose(r);
     leave_out_lost_commands(r, wanted);
-    bool ok = replay_plan_make(&r->plan, processes, count, wanted, e);
+    bool ok = replay_plan_make(&r->plan, run->process, run->processes, wanted, e);
     free(wanted);
     if (ok) {
         order_groups(r);
@@ -509,21 +509,21 @@ static bool later_files_check(struct replay *r, uint32_t number, struct drd_erro
     return session_scan_stored(r, i, e);
 }
 
-bool replay_is_possible(struct store *s, const struct store_process *processes, size_t count, uint32_t number,
+bool replay_is_possible(const struct run *run, uint32_t number,
                         struct drd_error *e)
 {
-    bool *wanted = xcalloc(count + 1, sizeof *wanted);
-    for (size_t i = 0; i < count; i++)
-        wanted[i] = processes[i].number == number;
+    bool *wanted = xcalloc(run->processes + 1, sizeof *wanted);
+    for (size_t i = 0; i < run->processes; i++)
+        wanted[i] = run->process[i].number == number;
 
-    struct replay *r = replay_create(s, processes, count, &(struct replay_options){.wanted = wanted}, e);
+    struct replay *r = replay_create(run, &(struct replay_options){.wanted = wanted}, e);
     bool ok = r && run_check(r, e) && stage_init(&r->stage, e);
     if (ok) {
         const bool was_revealed = reveal(r);
         /* The search for later files reads the whole stream. On the machine of the recording, they are seldom gone. */
-        ok = session_check(r, e) && (origin_is_local(s) || later_files_check(r, number, e));
-        mask_reveal(s, was_revealed);
-        mask_text(s, e->message);
+        ok = session_check(r, e) && (origin_is_local(run->store) || later_files_check(r, number, e));
+        mask_reveal(run->store, was_revealed);
+        mask_text(run->store, e->message);
         stage_fini(&r->stage);
     }
     replay_destroy(r);

@@ -70,7 +70,7 @@ struct replay_options {
 
 struct replay;
 /* The processes are borrowed. Nothing is started yet. */
-struct replay *replay_create(struct store *s, const struct store_process *processes, size_t count,
+struct replay *replay_create(const struct run *run,
                              const struct replay_options *options, struct drd_error *e);
 /* Check the machine and all files, then drive. False if it could not be done at all or was interrupted. */
 bool replay_run(struct replay *r, struct drd_error *e);
@@ -81,7 +81,7 @@ bool replay_echo_is_open(const struct replay *r); /* what was echoed last did no
 void replay_destroy(struct replay *r); /* accepts NULL; ends what still runs */
 
 /* Makes the checks by which a replay of this process would be refused, and starts nothing. `e` must not be NULL. */
-bool replay_is_possible(struct store *s, const struct store_process *processes, size_t count, uint32_t number,
+bool replay_is_possible(const struct run *run, uint32_t number,
                         struct drd_error *e);
 
 /* What is known of a process when its replay has ended: the pure part, for tests. `wait_status` -1: never seen to end. */

@@ -202,17 +202,17 @@ static const char *base_name(const char *path, size_t *length)
     return at;
 }
 
-bool follow_is_whole(struct store *s, const struct store_process *process, size_t count, struct drd_error *e)
+bool follow_is_whole(const struct run *run, struct drd_error *e)
 {
     char command[4096] = "";
     size_t length, roots = 0;
     bool same = false;
-    if (hosts_are_merged(s))
+    if (hosts_are_merged(run->store))
         return error_set(e, DRD_EXIT_CANNOT, "cannot resume from a merged run: the simulator has one host");
-    store_fact(s, "command", command, sizeof command);
+    store_fact(run->store, "command", command, sizeof command);
     const char *name = base_name(command, &length);
-    for (size_t i = 0; i < count; i++) {
-        const struct store_process *p = &process[i];
+    for (size_t i = 0; i < run->processes; i++) {
+        const struct store_process *p = &run->process[i];
         size_t other;
         const char *exe = base_name(p->exe, &other);
         if (!p->number || p->parent || p->forked)
@@ -230,7 +230,7 @@ struct follow *follow_open(const char *run, uint32_t process, uint64_t event, st
     f->store = store_open(run, STORE_READ, e);
     if (f->store)
         mask_reveal(f->store, true);
-    bool ok = f->store && store_processes(f->store, &f->row, &f->count, e) && follow_is_whole(f->store, f->row, f->count, e);
+    bool ok = f->store && store_processes(f->store, &f->row, &f->count, e) && follow_is_whole(run_of(f->store, e), e);
     if (ok)
         lanes_make(f);
     ok = ok && follow_scan(f, e);

@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "store/run.h"
 #include "util/error.h"
 
 struct machine;
@@ -20,7 +21,7 @@ struct store;
 struct store_process;
 
 /* Whether the recording is of one host, and has the command that started its nodes. No other can be resumed. */
-bool follow_is_whole(struct store *s, const struct store_process *process, size_t count, struct drd_error *e);
+bool follow_is_whole(const struct run *run, struct drd_error *e);
 
 /* Up to this event of this process number, which is the first that is new. NULL: it cannot be followed, `e` says why. */
 struct follow *follow_open(const char *run, uint32_t process, uint64_t event, struct drd_error *e);

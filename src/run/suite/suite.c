@@ -8,7 +8,6 @@
 #include "results/lines.h"
 #include "store/descriptors.h"
 #include "store/redact.h"
-#include "store/run.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/search.h"

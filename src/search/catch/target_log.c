@@ -127,24 +127,21 @@ static bool has_crashed(const struct incidents *all, const struct store_process 
     return false;
 }
 
-enum symptom_match target_log_match(const struct symptom *reported, const char *run, bool has_broken_promise)
+enum symptom_match target_log_match(const struct symptom *reported, const char *path, bool has_broken_promise)
 {
-    struct store *s = store_open(run, STORE_READ, NULL);
-    const struct store_process *process = NULL;
-    size_t processes = 0;
+    RUN_SCOPED *run = run_open(path, NULL);
     struct incidents *all = NULL;
-    if (s && store_processes(s, &process, &processes, NULL))
-        all = incidents_read(s, process, processes, NULL, false, NULL);
+    if (run)
+        all = incidents_read(run, NULL, false, NULL);
 
     bool is_printed = false;
     const size_t count = all && all->complaints ? all->complaints->count : 0;
     for (size_t i = 0; i < count && !is_printed; i++) {
         const struct complaint *c = &all->complaints->item[i];
         const bool matters = has_broken_promise || complaint_lasts(c, all->end) ||
-                             has_crashed(all, store_process_find(process, processes, c->source));
+                             has_crashed(all, store_process_find(run->process, run->processes, c->source));
         is_printed = matters && has_line(c, reported->text);
     }
     incidents_free(all);
-    store_close(s);
     return is_printed ? MATCH_SAME : MATCH_NONE;
 }

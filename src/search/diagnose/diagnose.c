@@ -19,11 +19,12 @@
  * there at the end. */
 static uint32_t test_process_choose(struct session *s, struct store *store)
 {
-    const struct store_process *process = NULL;
-    size_t count = 0;
+    const struct run *run = run_of(store, NULL);
     struct failure failure;
     uint32_t chosen = 0;
-    if (store_processes(store, &process, &count, NULL) && failure_read(&failure, store, process, count, NULL)) {
+    if (!run)
+        return 0;
+    if (failure_read(&failure, run, NULL)) {
         chosen = failure.items ? failure.item->process : failure.crash.process;
         s->has_hung = failure.items ? strstr(failure.item->message, DIAGNOSE_GO_TIMEOUT) != NULL
                                     : s->origin.result.kind == TRIAGE_HANG;
@@ -37,11 +38,11 @@ static uint32_t test_process_choose(struct session *s, struct store *store)
     if (!chosen && (hold || sleep))
         chosen = hold ? hold->hold.process : sleep->sleep.process;
     uint64_t end = 0;
-    for (size_t i = 0; i < count; i++)
-        end = MAX(end, process[i].end);
-    for (size_t i = count; !chosen && i--;)
-        if (!process[i].end || process[i].end == end)
-            chosen = process[i].number;
+    for (size_t i = 0; i < run->processes; i++)
+        end = MAX(end, run->process[i].end);
+    for (size_t i = run->processes; !chosen && i--;)
+        if (!run->process[i].end || run->process[i].end == end)
+            chosen = run->process[i].number;
     return chosen;
 }
 
@@ -202,7 +203,7 @@ static bool result_store(struct session *s, const char *path)
     const bool is_stored = store && diagnosis_store(store, &s->result, s->e);
     if (is_stored) {
         diagnosis_want_excerpts(&s->result, &s->subject.excerpts);
-        excerpts_complete(&s->subject.excerpts, store, NULL, 0);
+        excerpts_complete(&s->subject.excerpts, &(struct run){.store = store}); /* no process: no replay */
     }
     store_close(store);
     return is_stored;

@@ -55,18 +55,15 @@ void pause_read(struct pause *out, const char *path)
  * timeout of the test's own. DRD's limit for a recording is far above that. */
 static void recording_classify(struct pause *p, const char *path)
 {
-    struct store *run = store_open(path, STORE_READ, NULL);
-    const struct store_process *process = NULL;
-    size_t count = 0;
+    RUN_SCOPED *run = run_open(path, NULL);
     struct failure failure;
     bool is_timeout = true;
-    if (run && store_processes(run, &process, &count, NULL) && failure_read(&failure, run, process, count, NULL)) {
+    if (run && failure_read(&failure, run, NULL)) {
         const char *message = failure.items ? failure.item->message : "";
         p->has_hung = failure.command.end == FAILURE_END_TIMEOUT || strstr(message, DIAGNOSE_GO_TIMEOUT);
         is_timeout = failure.command.end != FAILURE_END_TIMEOUT && holds_is_timeout(message);
         failure_fini(&failure);
     }
-    store_close(run);
 
     if (is_timeout)
         p->kind = PAUSE_UNKNOWN;

@@ -162,12 +162,11 @@ static void single_holds_add(struct search *x, const struct run_hold *all, size_
 
 static void holds_add(struct search *x, struct store *s)
 {
-    const struct store_process *process = NULL;
-    size_t processes = 0;
+    const struct run *run = run_of(s, NULL);
     struct failure failure;
     struct failure_item item = {0};
     uint64_t failed = UINT64_MAX;
-    if (store_processes(s, &process, &processes, NULL) && failure_read(&failure, s, process, processes, NULL)) {
+    if (run && failure_read(&failure, run, NULL)) {
         if (failure.items)
             item = failure.item[0];
         x->is_timeout = holds_is_timeout(item.message) || failure.command.end == FAILURE_END_TIMEOUT;

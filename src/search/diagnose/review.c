@@ -15,7 +15,7 @@
 static void holds_select(struct review *r)
 {
     size_t all;
-    r->hold = holds_read(r->store, &all);
+    r->hold = holds_read(r->run->store, &all);
     for (size_t i = 0; i < all; i++) {
         if (r->hold[i].hold.process != r->in->number || r->hold[i].event >= r->in->events)
             continue;
@@ -38,11 +38,11 @@ bool review_open(struct review *r, struct subject *subject, const char *path, ui
 {
     /* The user has chosen to execute this command, so the replay is not implicit. */
     struct drd_error ignored = {0};
-    *r = (struct review){.subject = subject, .lines = &subject->lines, .store = store_open(path, STORE_READ, &ignored)};
-    if (r->store && !allowance_is_overdue() && store_processes(r->store, &r->process, &r->processes, &ignored)) {
-        const struct allowance allowance = allowance_begin("a rerun", r->process, r->processes);
+    *r = (struct review){.subject = subject, .lines = &subject->lines, .run = run_open(path, &ignored)};
+    if (r->run && !allowance_is_overdue()) {
+        const struct allowance allowance = allowance_begin("a rerun", r->run->process, r->run->processes);
         const struct tracer_options options = {.process = process, .goes_back = true, .allowance = allowance};
-        r->in = inspector_open(r->store, r->process, r->processes, &options, &ignored);
+        r->in = inspector_open(r->run, &options, &ignored);
     }
     if (r->in)
         inspector_read_times(r->in);
@@ -52,7 +52,7 @@ bool review_open(struct review *r, struct subject *subject, const char *path, ui
     }
 
     holds_select(r);
-    const bool has_paths = run_has_paths(r->store);
+    const bool has_paths = run_has_paths(r->run->store);
     if (subject->lines.process != process || subject->lines.has_paths != has_paths) {
         lines_fini(&subject->lines);
         lines_init(&subject->lines, r->in->tracer, process, has_paths);
@@ -63,7 +63,7 @@ bool review_open(struct review *r, struct subject *subject, const char *path, ui
 void review_close(struct review *r)
 {
     inspector_close(r->in);
-    store_close(r->store);
+    run_close(&r->run);
     free(r->hold);
     *r = (struct review){0};
 }

@@ -22,9 +22,7 @@ struct review {
     struct inspector *in; /* It has read the times. NULL: the review is closed. */
     struct subject *subject;
     const struct lines *lines;
-    struct store *store;
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run;
     struct run_hold *hold; /* of this process, with the inspector's times */
     size_t holds;
 };

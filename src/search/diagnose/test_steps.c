@@ -125,7 +125,7 @@ static void thread_find(struct review *review, const struct moment *m, bool has_
 {
     struct failure failure;
     uint64_t event = review->in->events - 1;
-    if (!has_hung && failure_read(&failure, review->store, review->process, review->processes, NULL)) {
+    if (!has_hung && failure_read(&failure, review->run, NULL)) {
         const struct failure_item *item =
             failure.items && failure.item->process == review->in->number ? failure.item : NULL;
         if (item)
@@ -232,12 +232,9 @@ static bool is_failing_line(const struct test *t, const struct inspector *in, co
 
 void test_moment_find(struct session *s)
 {
-    const struct store_process *process = NULL;
-    size_t count = 0;
-    struct store *store = store_open(s->base_path, STORE_READ, NULL);
-    if (store && store_processes(store, &process, &count, NULL))
-        s->test.moment = moment_find(store, process, count);
-    store_close(store);
+    RUN_SCOPED *run = run_open(s->base_path, NULL);
+    if (run)
+        s->test.moment = moment_find(run);
 }
 
 void test_read(struct session *s, struct review *review)

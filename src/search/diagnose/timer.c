@@ -76,7 +76,7 @@ static bool step_make(struct review *review, struct candidate *c, uint64_t first
     if (!review->in->go) {
         c->step = (struct plan_step){.kind = PLAN_TIMER,
                                      .process = review->in->number,
-                                     .event = question_event(review->store, review->in->number, c->timer.event)};
+                                     .event = question_event(review->run->store, review->in->number, c->timer.event)};
         return true;
     }
 

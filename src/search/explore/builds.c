@@ -85,20 +85,17 @@ static void add_libraries(json_t *builds, struct store *run, uint32_t process)
     stream_close(stream);
 }
 
-void builds_add_run(json_t *builds, const char *run, bool with_libraries)
+void builds_add_run(json_t *builds, const char *path, bool with_libraries)
 {
-    const struct store_process *process = NULL;
-    size_t count = 0;
-    struct store *store = store_open(run, STORE_READ, NULL);
-    if (store && store_processes(store, &process, &count, NULL)) {
-        for (size_t i = 0; i < count; i++) {
-            if (process[i].exe)
-                add_file(builds, process[i].exe);
-            if (with_libraries && process[i].number)
-                add_libraries(builds, store, process[i].number);
+    RUN_SCOPED *run = run_open(path, NULL);
+    if (run) {
+        for (size_t i = 0; i < run->processes; i++) {
+            if (run->process[i].exe)
+                add_file(builds, run->process[i].exe);
+            if (with_libraries && run->process[i].number)
+                add_libraries(builds, run->store, run->process[i].number);
         }
     }
-    store_close(store);
 }
 
 void builds_add_same_files(json_t *builds, json_t *other)

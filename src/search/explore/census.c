@@ -123,17 +123,15 @@ void call_census_take(struct call_census *out, const char *path, const struct op
 
     const uint64_t from = change - MIN(change - after, length / 3);
     const uint64_t until = from + length;
-    const struct store_process *all = NULL;
-    size_t count = 0;
-    struct store *s = store_open(path, STORE_READ, NULL);
-    if (!s || !store_processes(s, &all, &count, NULL)) {
-        store_close(s);
+    RUN_SCOPED *run = run_open(path, NULL);
+    if (!run) {
         return;
     }
 
-    const uint64_t begin = store_processes_begin(all, count);
+    const uint64_t begin = store_processes_begin(run->process, run->processes);
     size_t replays = 0;
-    for (const struct store_process *p = all; p < all + count && replays < PROCESSES_MOST; p++) {
+    for (const struct store_process *p = run->process; p < run->process + run->processes && replays < PROCESSES_MOST;
+         p++) {
         const bool is_alive = p->start < begin + until && (!p->end || p->end > begin + from);
         const bool is_node = p->number && !p->forked && !store_process_is_helper(p);
         struct go_program *go = is_alive && is_node ? go_open(p->exe, 0) : NULL;
@@ -141,14 +139,15 @@ void call_census_take(struct call_census *out, const char *path, const struct op
             continue;
         go_close(go);
 
-        const struct tracer_options options = {
-            .process = p->number, .is_implicit = true, .allowance = allowance_begin("the lines that ran", all, count)};
-        struct count c = {out, finder, p, from, .in = inspector_open(s, all, count, &options, NULL)};
+        const struct tracer_options options = {.process = p->number,
+                                               .is_implicit = true,
+                                               .allowance =
+                                                   allowance_begin("the lines that ran", run->process, run->processes)};
+        struct count c = {out, finder, p, from, .in = inspector_open(run, &options, NULL)};
         if (c.in && c.in->go)
             process_replay(&c, until);
         replays++;
         inspector_close(c.in);
         free(c.function);
     }
-    store_close(s);
 }

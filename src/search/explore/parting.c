@@ -5,29 +5,12 @@
 
 #include "store/store.h"
 
-struct side {
-    struct store *store;
-    const struct store_process *process;
-    size_t count;
-};
-
 struct parting {
     bool (*is_same)(const struct trace_event *a, const struct trace_event *b);
     uint64_t time; /* ns, in its run: only an earlier difference counts */
     char *words;
     size_t size;
 };
-
-static bool side_open(struct side *s, const char *path, struct drd_error *e)
-{
-    s->store = store_open(path, STORE_READ, e);
-    return s->store && store_processes(s->store, &s->process, &s->count, e);
-}
-
-static void side_close(struct side *s)
-{
-    store_close(s->store);
-}
 
 /* "read = 5", or that there is nothing any more. */
 static void event_words(const struct trace_event *e, char *out, size_t size)
@@ -92,13 +75,13 @@ static int streams_compare(struct parting *p, const struct store_process *proces
     }
 }
 
-static int compare(struct parting *p, const struct side *first, const struct side *again, struct drd_error *e)
+static int compare(struct parting *p, const struct run *first, const struct run *again, struct drd_error *e)
 {
     const uint64_t until = p->time;
     int status = 0;
-    for (size_t i = 0; status == 0 && (i < first->count || i < again->count); i++) {
-        const struct store_process *a = i < first->count ? &first->process[i] : NULL;
-        const struct store_process *b = i < again->count ? &again->process[i] : NULL;
+    for (size_t i = 0; status == 0 && (i < first->processes || i < again->processes); i++) {
+        const struct store_process *a = i < first->processes ? &first->process[i] : NULL;
+        const struct store_process *b = i < again->processes ? &again->process[i] : NULL;
         const struct store_process *one = a ? a : b;
         if (!a || !b) {
             if (one->start < p->time) {
@@ -117,10 +100,9 @@ static int compare(struct parting *p, const struct side *first, const struct sid
 
 static int runs_compare(struct parting *p, const char *first, const char *again, struct drd_error *e)
 {
-    struct side a = {0}, b = {0};
-    int found = side_open(&a, first, e) && side_open(&b, again, e) ? compare(p, &a, &b, e) : -1;
-    side_close(&a);
-    side_close(&b);
+    RUN_SCOPED *a = run_open(first, e);
+    RUN_SCOPED *b = a ? run_open(again, e) : NULL;
+    const int found = b ? compare(p, a, b, e) : -1;
     return found;
 }
 

@@ -41,16 +41,16 @@ static void loss_see(struct suspects *x, const struct loss *l, uint64_t begin)
 }
 
 /* An event has another number in each trial, so a power failure at an event gets that event's time. */
-static void crashes_time(struct plan *plan, struct store *s, const struct store_process *process, size_t count)
+static void crashes_time(struct plan *plan, const struct run *run)
 {
-    const uint64_t begin = store_processes_begin(process, count);
+    const uint64_t begin = store_processes_begin(run->process, run->processes);
     for (struct plan_step *step = plan->step; step < plan->step + plan->count; step++) {
-        const struct store_process *p = store_process_find(process, count, step->process);
+        const struct store_process *p = store_process_find(run->process, run->processes, step->process);
         if (step->kind != PLAN_CRASH || !p || store_process_is_helper(p) || !p->end)
             continue;
         uint64_t time = p->end;
         if (step->event < p->events)
-            stream_time(s, p->number, step->event, &time, NULL);
+            stream_time(run->store, p->number, step->event, &time, NULL);
         *step = (struct plan_step){.kind = PLAN_FAULT, .at = time - begin};
         step->fault = fault_of(FAULT_CRASH, p->node, NULL);
     }
@@ -86,26 +86,23 @@ static void damages_pin(struct plan *plan, struct store *s, uint64_t begin)
 
 void suspects_read(struct suspects *x, const char *path, const struct plan *plan, const struct explore_outcome *out)
 {
-    const struct store_process *process = NULL;
-    size_t count = 0;
     struct workload_log log = {0};
-    struct store *s = store_open(path, STORE_READ, NULL);
+    RUN_SCOPED *run = run_open(path, NULL);
     *x = (struct suspects){.plan = plan_copy(plan), .failed = out->failed ? out->failed : out->world};
-    if (s && store_processes(s, &process, &count, NULL) && workload_log_read(&log, s, process, count, NULL)) {
-        const uint64_t begin = store_processes_begin(process, count);
-        struct loss *loss = loss_read(s, process, count, &log, "");
+    if (run && workload_log_read(&log, run, NULL)) {
+        const uint64_t begin = store_processes_begin(run->process, run->processes);
+        struct loss *loss = loss_read(run, &log, "");
         x->ready = log.ready ? log.ready->time - begin : 0;
         x->harmed = x->failed = log.broken ? log.broken->time - begin : x->failed;
         text_copy(log.broken ? log.broken->line.node : out->result.node, x->harmed_node, sizeof x->harmed_node);
         if (loss)
             loss_see(x, loss, begin);
-        nodes_read(x, process, count);
-        crashes_time(&x->plan, s, process, count);
-        damages_pin(&x->plan, s, begin);
+        nodes_read(x, run->process, run->processes);
+        crashes_time(&x->plan, run);
+        damages_pin(&x->plan, run->store, begin);
         loss_free(loss);
         workload_log_fini(&log);
     }
-    store_close(s);
 }
 
 void suspects_fini(struct suspects *x)

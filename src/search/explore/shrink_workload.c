@@ -81,19 +81,16 @@ static bool is_damage(const struct plan_step *step)
 static struct report report_read(const char *path, const struct explore_outcome *out, struct landmarks *landmarks)
 {
     struct report r = {0};
-    const struct store_process *process = NULL;
-    size_t count = 0;
     struct workload_log log = {0};
-    struct store *s = store_open(path, STORE_READ, NULL);
-    if (s && store_processes(s, &process, &count, NULL) && workload_log_read(&log, s, process, count, NULL)) {
-        const uint64_t begin = store_processes_begin(process, count);
+    RUN_SCOPED *run = run_open(path, NULL);
+    if (run && workload_log_read(&log, run, NULL)) {
+        const uint64_t begin = store_processes_begin(run->process, run->processes);
         r = (struct report){log.ready || log.broken, workload_is_unchecked(&log),
-                            log.broken ? log.broken->time - begin : 0, damages_count(s)};
+                            log.broken ? log.broken->time - begin : 0, damages_count(run->store)};
         if (landmarks)
             landmarks_init(landmarks, &log, begin, out);
         workload_log_fini(&log);
     }
-    store_close(s);
     return r;
 }
 

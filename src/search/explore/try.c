@@ -378,16 +378,15 @@ static uint64_t events_until(struct store *s, uint32_t process, uint64_t until)
 static void look_size(struct look *l, struct store *s)
 {
     struct explore_outcome *out = l->out;
-    const struct store_process *process = NULL;
-    size_t count = 0;
+    const struct run *run = run_of(s, NULL);
     out->events = out->result.events;
     out->messages = l->messages;
-    if (!out->failed || !store_processes(s, &process, &count, NULL))
+    if (!out->failed || !run)
         return;
     out->events = 0;
-    for (size_t i = 0; i < count; i++) {
-        if (process[i].start <= l->begin + out->failed)
-            out->events += events_until(s, process[i].number, l->begin + out->failed);
+    for (size_t i = 0; i < run->processes; i++) {
+        if (run->process[i].start <= l->begin + out->failed)
+            out->events += events_until(s, run->process[i].number, l->begin + out->failed);
     }
     while (out->messages && l->sent[out->messages - 1] > out->failed)
         out->messages--;
@@ -433,18 +432,17 @@ static void look_times(struct look *l, struct store *s)
         store_commit(s, NULL);
 }
 
-static void workload_look(struct store *run, struct explore_outcome *out)
+static void workload_look(struct store *store, struct explore_outcome *out)
 {
-    const struct store_process *process = NULL;
+    const struct run *run = store && !workload_index_is_empty(store) ? run_of(store, NULL) : NULL;
     struct workload_log log;
-    size_t count = 0;
     out->is_ready = out->is_unchecked = false;
     out->ready = out->actions.count = 0;
-    if (!run || workload_index_is_empty(run) || !store_processes(run, &process, &count, NULL))
+    if (!run)
         return;
 
-    if (workload_log_read(&log, run, process, count, &(struct drd_error){0})) {
-        const uint64_t begin = store_processes_begin(process, count);
+    if (workload_log_read(&log, run, &(struct drd_error){0})) {
+        const uint64_t begin = store_processes_begin(run->process, run->processes);
         out->is_ready = log.ready;
         out->is_unchecked = log.unchecked;
         out->ready = log.ready && log.ready->time > begin ? log.ready->time - begin : 0;
@@ -560,15 +558,14 @@ static uint64_t elapsed_read(struct store *run)
     return run && store_fact(run, SIMULATE_ELAPSED_FACT, text, sizeof text) ? strtoull(text, NULL, 10) : 0;
 }
 
-static bool is_mostly_loops(struct store *run)
+static bool is_mostly_loops(struct store *store)
 {
-    const struct store_process *process = NULL;
-    size_t count = 0;
+    const struct run *run = run_of(store, NULL);
     uint64_t events = 0;
-    if (!store_fact(run, SIMULATE_CHARGED_FACT, NULL, 0) || !store_processes(run, &process, &count, NULL))
+    if (!store_fact(store, SIMULATE_CHARGED_FACT, NULL, 0) || !run)
         return false;
-    for (size_t i = 0; i < count; i++)
-        events += process[i].events;
+    for (size_t i = 0; i < run->processes; i++)
+        events += run->process[i].events;
     return events >= POLLING_EVENTS;
 }
 

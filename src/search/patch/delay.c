@@ -66,11 +66,10 @@ static uint32_t visit_count(const char *run, const struct diagnosis_delay *d, co
 
 static uint64_t duration_read(struct store *s)
 {
-    const struct store_process *process = NULL;
-    size_t count = 0;
+    const struct run *run = run_of(s, NULL);
     struct failure failure;
     uint64_t ns = 0;
-    if (store_processes(s, &process, &count, NULL) && failure_read(&failure, s, process, count, NULL)) {
+    if (run && failure_read(&failure, run, NULL)) {
         ns = failure.duration;
         failure_fini(&failure);
     }

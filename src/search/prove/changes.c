@@ -47,7 +47,7 @@ struct changes {
 
 static const struct store_process *process_of(const struct prove_subject *s, uint32_t number)
 {
-    return store_process_find(s->process, s->processes, number);
+    return store_process_find(s->run->process, s->run->processes, number);
 }
 
 static bool is_member(const struct prove_subject *s, uint32_t process)
@@ -64,7 +64,7 @@ uint64_t prove_when(const struct prove_subject *s, uint32_t process, uint64_t se
 {
     struct trace_event event;
     struct drd_error e = {0};
-    struct stream *st = stream_open(s->store, process, &e);
+    struct stream *st = stream_open(s->run->store, process, &e);
     uint64_t time = 0;
     if (st && stream_seek(st, sequence, &e) > 0 && stream_next(st, &event, &e) > 0)
         time = event.time;
@@ -161,7 +161,7 @@ static bool message_read(const struct changes *c, sqlite3_stmt *q, struct messag
 static sqlite3_stmt *messages_find(const struct changes *c, const char *sql, uint32_t process, uint64_t sequence)
 {
     sqlite3_stmt *q = NULL;
-    if (sqlite3_prepare_v2(store_database(c->subject->store), sql, -1, &q, NULL) != SQLITE_OK)
+    if (sqlite3_prepare_v2(store_database(c->subject->run->store), sql, -1, &q, NULL) != SQLITE_OK)
         return NULL;
     sqlite3_bind_int64(q, 1, process);
     sqlite3_bind_int64(q, 2, (sqlite3_int64)sequence);
@@ -241,7 +241,7 @@ static bool is_command(const struct changes *c, uint32_t process, uint64_t recei
 {
     struct trace_event event;
     struct drd_error e = {0};
-    struct stream *st = stream_open(c->subject->store, process, &e);
+    struct stream *st = stream_open(c->subject->run->store, process, &e);
     bool acted = false, good = st && stream_seek(st, received + 1, &e) > 0;
     for (int i = 0; good && !acted && i < TURN && stream_next(st, &event, &e) > 0 && !is_waiting(event.code); i++)
         acted = is_durable(event.code) || has_message(c, said, process, event.sequence);
@@ -270,8 +270,8 @@ static void node_commands_find(struct changes *c)
     const struct raft_witness *at = &s->verdict->cause.rule_break->at;
     const struct store_process *own = process_of(s, at->process);
     int most = COMMANDS;
-    for (size_t i = s->processes; own && most && i-- > 0;) {
-        const struct store_process *p = &s->process[i];
+    for (size_t i = s->run->processes; own && most && i-- > 0;) {
+        const struct store_process *p = &s->run->process[i];
         if (p->number <= own->number && !strcmp(p->node, own->node) && is_member(s, p->number))
             commands_find(c, p->number, p == own ? at->sequence : INT64_MAX, &most);
     }
@@ -338,7 +338,7 @@ static bool taken_read(const struct changes *c, uint32_t process, uint64_t seque
 {
     struct trace_event event;
     struct drd_error e = {0};
-    struct stream *st = stream_open(c->subject->store, process, &e);
+    struct stream *st = stream_open(c->subject->run->store, process, &e);
     bool good = st && stream_seek(st, sequence, &e) > 0 && stream_next(st, &event, &e) > 0;
     *value = *step->words = 0;
     if (good && step->kind == PLAN_READ) {
@@ -424,12 +424,12 @@ static void fault_changes(struct changes *c, uint64_t before)
 static void requested_fault_changes(struct changes *c, uint64_t before)
 {
     const struct prove_subject *s = c->subject;
-    for (size_t i = s->processes, faults = 0; i-- > 0 && faults < FAULTS;) {
-        const struct store_process *p = &s->process[i];
+    for (size_t i = s->run->processes, faults = 0; i-- > 0 && faults < FAULTS;) {
+        const struct store_process *p = &s->run->process[i];
         struct plan_step step = {.kind = PLAN_DROP, .process = p->number};
         struct fault fault;
         char text[FAULT_TEXT];
-        if (p->start > s->begin + before || !requested_fault_find(s->store, p, &fault, &step.event))
+        if (p->start > s->begin + before || !requested_fault_find(s->run->store, p, &fault, &step.event))
             continue;
         change_add(c, &step, false, "--drop", "", "without the fault \"%.150s\" at %.6f s", fault_text(&fault, text, sizeof text),
                    (double)(p->start - s->begin) / 1e9);

@@ -149,7 +149,7 @@ static void change_locate(const struct proving *p, struct prove_change *change)
 {
     for (size_t i = 0; !change->without && i <= change->mores; i++) {
         struct plan_step *step = i ? &change->more[i - 1] : &change->step;
-        step->event = question_event(p->subject->store, step->process, step->event);
+        step->event = question_event(p->subject->run->store, step->process, step->event);
     }
 }
 

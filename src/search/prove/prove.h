@@ -65,9 +65,7 @@ struct prove_change {
 };
 
 struct prove_subject {
-    struct store *store;             /* with its rows (protocol_index) */
-    const struct store_process *process;
-    size_t processes;
+    const struct run *run;
     uint64_t begin, end;             /* of the run, ns */
     const struct verdict *verdict;
     const struct plan *plan;         /* the run's own; NULL: none */

@@ -124,15 +124,13 @@ static void process_read(struct batch *b, struct store *run, uint32_t process, u
     stream_close(st);
 }
 
-bool batch_read(struct batch *b, const char *run, uint64_t moment)
+bool batch_read(struct batch *b, const char *path, uint64_t moment)
 {
-    const struct store_process *process = NULL;
-    size_t count = 0;
-    struct store *s = store_open(run, STORE_READ, NULL);
-    const bool is_read = s && store_processes(s, &process, &count, NULL);
-    for (size_t i = 0; is_read && i < count; i++)
-        process_read(b, s, process[i].number, moment ? store_processes_begin(process, count) + moment : 0);
-    store_close(s);
+    RUN_SCOPED *run = run_open(path, NULL);
+    const bool is_read = run;
+    for (size_t i = 0; is_read && i < run->processes; i++)
+        process_read(b, run->store, run->process[i].number,
+                     moment ? store_processes_begin(run->process, run->processes) + moment : 0);
     return is_read;
 }
 

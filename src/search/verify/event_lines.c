@@ -6,14 +6,8 @@
 #include "store/store.h"
 #include "util/alloc.h"
 
-struct failed_run {
-    struct store *store;
-    const struct store_process *process;
-    size_t processes;
-};
-
 /* Adds nothing if the run lacks the event. */
-static void timed_step_add(struct plan *plan, const struct failed_run *run, const struct plan_step *s)
+static void timed_step_add(struct plan *plan, const struct run *run, const struct plan_step *s)
 {
     const struct store_process *own = store_process_find(run->process, run->processes, s->process);
     uint64_t time;
@@ -39,14 +33,12 @@ static struct plan plan_by_times(const struct shrink_origin *o)
 {
     static const enum plan_kind kinds[] = {PLAN_FRESH, PLAN_CRASH};
     struct plan plan = plan_without(&o->plan, plan_names_event);
-    struct failed_run run = {.store = store_open(o->path, STORE_READ, NULL)};
-    const bool is_read = run.store && store_processes(run.store, &run.process, &run.processes, NULL);
-    for (size_t i = 0; is_read && i < sizeof kinds / sizeof *kinds; i++) {
+    RUN_SCOPED *run = run_open(o->path, NULL);
+    for (size_t i = 0; run && i < sizeof kinds / sizeof *kinds; i++) {
         for (const struct plan_step *s = o->plan.step; s < o->plan.step + o->plan.count; s++)
             if (s->kind == kinds[i] && plan_names_event(s))
-                timed_step_add(&plan, &run, s);
+                timed_step_add(&plan, run, s);
     }
-    store_close(run.store);
     return plan;
 }
 

@@ -77,14 +77,13 @@ void programs_fini(struct programs *p)
 /* The process that first wrote the test's message. */
 static uint32_t failed_test_find(struct store *s)
 {
-    const struct store_process *process = NULL;
+    const struct run *run = run_of(s, NULL);
     struct failure failure;
-    size_t count = 0;
     uint32_t number = 0;
-    if (store_processes(s, &process, &count, NULL) && failure_read(&failure, s, process, count, NULL)) {
+    if (run && failure_read(&failure, run, NULL)) {
         const struct store_process *p =
-            failure.items ? store_process_find(process, count, failure.item->process) : NULL;
-        if (p && p != process && !p->forked)
+            failure.items ? store_process_find(run->process, run->processes, failure.item->process) : NULL;
+        if (p && p != run->process && !p->forked)
             number = p->number;
         failure_fini(&failure);
     }

@@ -119,7 +119,7 @@ static enum answer judge_state(struct bisect *b, const struct raft_until *u, str
 static enum answer judge(struct bisect *b, uint64_t events, struct place *p)
 {
     struct raft_until u;
-    if (!raft_until_run(&u, b->view.store, b->view.process, b->view.count, &b->whole, events, &b->c->error))
+    if (!raft_until_run(&u, b->view.run, &b->whole, events, &b->c->error))
         return BROKEN;
     enum answer answer = judge_state(b, &u, p);
     raft_until_fini(&u);
@@ -157,7 +157,7 @@ static enum answer search(struct bisect *b, struct place *good, struct place *ba
 static bool limits(struct bisect *b, struct place *good, struct place *bad)
 {
     struct drd_error *e = &b->c->error;
-    if (!raft_until_run(&b->whole, b->view.store, b->view.process, b->view.count, NULL, 0, e))
+    if (!raft_until_run(&b->whole, b->view.run, NULL, 0, e))
         return false;
     enum answer at_end = judge_state(b, &b->whole, bad);
     if (at_end == BROKEN)

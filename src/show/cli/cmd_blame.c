@@ -59,7 +59,7 @@ static int run_blame(struct cmd_context *c)
         return cmd_failed(c);
     struct step_index *steps = step_index_create();
     bool good = run_view_probe(&v, &c->error) &&
-                blame_run(&b, v.store, v.process, v.count, index, step_index_observer(steps), &c->error);
+                blame_run(&b, v.run, index, step_index_observer(steps), &c->error);
     if (good) {
         good = report(c, &v, &b, steps);
         blame_fini(&b);

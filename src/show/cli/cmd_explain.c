@@ -150,7 +150,7 @@ static void show_progress(void *progress, const struct prove_status *status)
 /* Make the runs and keep what they say. With Ctrl-C it is what they said so far, and it is not kept. */
 static bool judged_prove(struct judged *j, struct drd_error *e)
 {
-    struct prove_subject subject = { .store = j->v.store, .process = j->v.process, .processes = j->v.count, .begin = j->v.begin,
+    struct prove_subject subject = { .run = j->v.run, .begin = j->v.begin,
                                      .end = j->v.end, .verdict = &j->conclusion.verdict };
     struct proof_progress progress;
     proof_progress_init(&progress, stderr, isatty(STDERR_FILENO), monotonic_ns());

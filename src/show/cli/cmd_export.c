@@ -54,9 +54,8 @@ static bool write_run(const struct export_format *format, const struct export_ru
 static bool write_explained(const struct export_format *format, struct export_run *run, struct drd_error *e)
 {
     struct conclusion c;
-    const struct run read = { .store = run->store, .process = run->process, .processes = run->processes };
     struct explanation x;
-    if (!explanation_read(&x, &c, &read, &(struct conclusion_request){.purpose = no_source ? FOR_ACCOUNT : FOR_ANSWER}, e))
+    if (!explanation_read(&x, &c, run_of(run->store, NULL), &(struct conclusion_request){.purpose = no_source ? FOR_ACCOUNT : FOR_ANSWER}, e))
         return false;
     x.run = run->name;
     run->explanation = &x;

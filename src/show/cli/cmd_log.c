@@ -121,10 +121,10 @@ static bool events_begin(struct log *l)
     const bool needs_probes = !l->c->json && view_is_one_process(l->view.process, l->view.count);
     if (needs_probes && !run_view_probe(&l->view, &l->c->error))
         return false;
-    const bool has_probed_rows = !l->c->json && probed_has_nodes(l->view.store, l->view.process, l->view.count);
+    const bool has_probed_rows = !l->c->json && probed_has_nodes(l->view.run);
     if (has_probed_rows && !steps_open(l, STEPS_AS_TEXT))
         return false;
-    l->facts = log_facts_create(l->view.store, l->view.process, l->view.count);
+    l->facts = log_facts_create(l->view.run);
     if (has_probed_rows)
         log_facts_split(l->facts, &l->steps.names, log_fact_print, l);
     for (size_t i = 0; i < l->named.count; i++)

@@ -86,11 +86,10 @@ static void node_see(void *nodes, const struct raft_fact *fact)
 /* Nodes that share a process are known once a command has probed the run. */
 static uint64_t count_probed_nodes(struct store *s)
 {
-    const struct store_process *process = NULL;
-    size_t processes = 0;
+    const struct run *run = run_of(s, NULL);
     struct map nodes = {0};
-    if (store_fact(s, PROBED_FACT, NULL, 0) && store_processes(s, &process, &processes, NULL))
-        probed_nodes_tell(s, process, processes, node_see, &nodes);
+    if (store_fact(s, PROBED_FACT, NULL, 0) && run)
+        probed_nodes_tell(run, node_see, &nodes);
     const uint64_t count = nodes.count;
     map_fini(&nodes);
     return count;

@@ -75,7 +75,7 @@ static bool ranges_choose(const struct run_view *v, uint64_t *first, uint64_t *e
         return false;
 
     bool *wanted = xcalloc(v->count + 1, sizeof *wanted);
-    const bool are_known = named_nodes_to_processes(v->store, v->process, v->count, &options.nodes, wanted, e);
+    const bool are_known = named_nodes_to_processes(v->run, &options.nodes, wanted, e);
     for (size_t i = 0; i < v->count; i++) {
         const bool is_chosen = wanted[i] || !options.nodes.count;
         if (!is_chosen || !is_bounded)
@@ -154,7 +154,7 @@ static void missing_program_blame(const struct probe_request *r, struct drd_erro
         struct drd_error obstacle = {0};
         if (!p->number || store_process_is_helper(p))
             continue;
-        if (!replay_is_possible(r->store, r->process, r->processes, p->number, &obstacle) && obstacle.is_file_missing) {
+        if (!replay_is_possible(run_of(r->store, NULL), p->number, &obstacle) && obstacle.is_file_missing) {
             obstacle.exit_code = e->exit_code;
             error_copy(e, &obstacle);
             return;

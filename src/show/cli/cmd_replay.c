@@ -47,9 +47,7 @@ static const struct args_option options[] = {
 
 /* One replay as this command knows it. */
 struct job {
-    struct store *store;
-    const struct store_process *process;
-    size_t count;
+    const struct run *run;
     bool *wanted;
     struct replay_options replay;
     struct progress progress;
@@ -67,22 +65,22 @@ static bool debugs(void)
 static bool want_node(struct job *job, const char *node, struct drd_error *e)
 {
     struct named_nodes named = {0};
-    if (!named_nodes_add(job->store, node, &named, e))
-        return error_wrap(e, "%s", store_path(job->store));
-    for (size_t i = 0; i < job->count; i++)
-        job->wanted[i] |= named_nodes_have(&named, &job->process[i]);
+    if (!named_nodes_add(job->run->store, node, &named, e))
+        return error_wrap(e, "%s", store_path(job->run->store));
+    for (size_t i = 0; i < job->run->processes; i++)
+        job->wanted[i] |= named_nodes_have(&named, &job->run->process[i]);
     free(named.item);
     return true;
 }
 
 static bool want_event(struct job *job, const char *event, struct drd_error *e)
 {
-    if (!named_step_find(job->store, event, &job->until, e))
+    if (!named_step_find(job->run->store, event, &job->until, e))
         return false;
     job->replay.until_process = job->until.process;
     job->replay.until = job->until.sequence;
-    for (size_t i = 0; i < job->count; i++)
-        job->wanted[i] |= job->process[i].number == job->replay.until_process;
+    for (size_t i = 0; i < job->run->processes; i++)
+        job->wanted[i] |= job->run->process[i].number == job->replay.until_process;
     return true;
 }
 
@@ -90,18 +88,18 @@ static bool want_event(struct job *job, const char *event, struct drd_error *e)
 static bool want_start(struct job *job, struct drd_error *e)
 {
     size_t found = 0;
-    for (size_t i = 0; i < job->count; i++)
-        if (job->wanted[i] && job->process[i].events && ++found)
-            job->replay.until_process = job->process[i].number;
+    for (size_t i = 0; i < job->run->processes; i++)
+        if (job->wanted[i] && job->run->process[i].events && ++found)
+            job->replay.until_process = job->run->process[i].number;
     job->replay.until = 1; /* 0 is the record of the start itself */
     return found == 1 || error_set(e, DRD_EXIT_USAGE, "a debugger needs one process: name an event with --until, as in RUN:n1@317");
 }
 
 static bool choose(struct job *job, const char *event, struct drd_error *e)
 {
-    job->wanted = xcalloc(job->count, sizeof *job->wanted);
+    job->wanted = xcalloc(job->run->processes, sizeof *job->wanted);
     bool all = !option.nodes.count && !*event;
-    for (size_t i = 0; i < job->count; i++)
+    for (size_t i = 0; i < job->run->processes; i++)
         job->wanted[i] = all;
     for (size_t i = 0; i < option.nodes.count; i++)
         if (!want_node(job, option.nodes.item[i], e))
@@ -109,8 +107,8 @@ static bool choose(struct job *job, const char *event, struct drd_error *e)
     if (*event && !want_event(job, event, e))
         return false;
     if (debugs() && *event)
-        for (size_t i = 0; i < job->count; i++)
-            job->wanted[i] = job->process[i].number == job->replay.until_process;
+        for (size_t i = 0; i < job->run->processes; i++)
+            job->wanted[i] = job->run->process[i].number == job->replay.until_process;
     return !debugs() || *event || want_start(job, e);
 }
 
@@ -150,31 +148,30 @@ static bool debug(struct job *job, bool has_event, struct drd_error *e)
     if (option.dlv) /* also after --gdb, so that it can be added to a command that drd explain printed */
         debugger.client = DEBUGGER_DELVE;
     struct debugger_decision decision;
-    const struct run run = {job->store, job->process, job->count};
-    const struct run_view view = {.store = job->store, .run = run_of(job->store, NULL), .process = job->process, .count = job->count};
+    const struct run_view view = {.store = job->run->store, .run = job->run, .process = job->run->process, .count = job->run->processes};
     if (has_event)
-        replay_decision_aim(&run, &job->until, &debugger, &decision);
+        replay_decision_aim(job->run, &job->until, &debugger, &decision);
     else if (!option.nodes.count)
-        replay_decision_suggest(&run, debugger.process);
+        replay_decision_suggest(job->run, debugger.process);
     if (job->until.part && !debugger.decision && !replay_step_aim(&view, &job->until, &debugger, &decision, e))
         return false;
-    job->answers = gdb_answers_create(job->store, job->process, job->count, debugger.process);
-    return debugger_run(job->store, job->process, job->count, &debugger, e);
+    job->answers = gdb_answers_create(job->run, debugger.process);
+    return debugger_run(job->run, &debugger, e);
 }
 
 static bool prepare(struct job *job, const char *path, const char *event, struct drd_error *e)
 {
     if (option.jobs < 0 || option.jobs > 1024 || option.timeout < 0 || option.timeout > 86400)
         return error_set(e, DRD_EXIT_USAGE, "--jobs must be from 1 to 1024, and --timeout from 1 to 86400");
-    job->store = run_view_snapshot(path, e) ? store_open(path, STORE_READ, e) : NULL;
-    if (!job->store || !store_processes(job->store, &job->process, &job->count, e) || !choose(job, event, e))
+    job->run = run_view_snapshot(path, e) ? run_open(path, e) : NULL;
+    if (!job->run || !choose(job, event, e))
         return false;
-    if (!job->count)
+    if (!job->run->processes)
         return error_set(e, DRD_EXIT_NOTHING, "%s: no process was recorded", path);
-    for (size_t i = 0; i < job->count; i++)
-        job->total += job->wanted[i] && job->process[i].number ? job->process[i].events : 0;
+    for (size_t i = 0; i < job->run->processes; i++)
+        job->total += job->wanted[i] && job->run->process[i].number ? job->run->process[i].events : 0;
     char word[PATH_MAX];
-    if (!job->total && !machine_runs(job->store, e))
+    if (!job->total && !machine_runs(job->run->store, e))
         return error_wrap(e, "%s", path);
     if (!job->total)
         return error_set(e, DRD_EXIT_NOTHING,
@@ -204,13 +201,13 @@ static void warn_of_masked(struct store *s)
 static bool drive(struct job *job, struct cmd_context *c, const char *path, int *code)
 {
     char id[REFS_ID + 1], unrecorded[1024] = "";
-    struct replay *r = replay_create(job->store, job->process, job->count, &job->replay, &c->error);
+    struct replay *r = replay_create(job->run, &job->replay, &c->error);
     uint64_t start = monotonic_ns();
     bool ok = r && replay_run(r, &c->error);
     progress_finish(&job->progress);
-    store_fact(job->store, "unrecorded", unrecorded, sizeof unrecorded);
+    store_fact(job->run->store, "unrecorded", unrecorded, sizeof unrecorded);
     struct replay_print print = {
-        .process = job->process, .count = job->count, .replay = r, .run = refs_name(path, id),
+        .process = job->run->process, .count = job->run->processes, .replay = r, .run = refs_name(path, id),
         .duration = monotonic_ns() - start, .verbose = option.verbose, .unrecorded = unrecorded,
     };
     if (ok && option.echo && replay_echo_is_open(r))
@@ -219,7 +216,7 @@ static bool drive(struct job *job, struct cmd_context *c, const char *path, int 
         (c->json ? replay_print_json : replay_print_text)(&print);
     *code = ok ? replay_verdict(r) : DRD_EXIT_OK;
     if (!ok || (*code != DRD_EXIT_OK && *code != DRD_EXIT_UNKNOWN))
-        warn_of_masked(job->store);
+        warn_of_masked(job->run->store);
     replay_destroy(r);
     return ok;
 }
@@ -230,7 +227,7 @@ static void job_fini(struct job *job)
     gdb_answers_destroy(job->answers);
     if (job->words.we_wordv)
         wordfree(&job->words);
-    store_close(job->store);
+    run_close(&job->run);
 }
 
 /* RUN:n1 is RUN with --node n1, RUN:n1@317 is RUN@n1@317. */

@@ -163,7 +163,7 @@ static void followed_find(const struct run_view *v, struct report_run *run)
         if (!scene_process_lanes(&run->scene, p->number))
             continue;
         const bool *known = map_get(&first, map_text_key(p->exe));
-        run->is_followed[i] = known ? *known : code_can_follow(v->store, v->process, v->count, p->number);
+        run->is_followed[i] = known ? *known : code_can_follow(v->run, p->number);
         map_put(&first, map_text_key(p->exe), &run->is_followed[i]);
     }
     map_fini(&first);

@@ -81,7 +81,7 @@ static bool job_open(struct job *job, struct drd_error *e)
 /* A test's cleanup is not what the user asks about. */
 static void subject_limit(const struct job *job, struct why_subject *s)
 {
-    const struct moment m = moment_find(job->run.store, job->run.process, job->run.count);
+    const struct moment m = moment_find(job->run.run);
     s->process = s->process ?: m.at.process;
     if (m.source == MOMENT_CALL && m.at.process == s->process)
         s->event = m.at.sequence;
@@ -294,7 +294,7 @@ static bool row_debug(struct job *job, struct drd_error *e)
     const struct why_point *p = &row->point;
     struct debugger_decision stop = {{{.address = p->pc}, p->pc, p->event, p->visit}, .place = row->place};
     snprintf(stop.text, sizeof stop.text, "%s runs %s:%u", row->step, text_base_name(row->place.file), row->place.line);
-    struct gdb_answers *answers = gdb_answers_create(job->run.store, job->run.process, job->run.count, p->process);
+    struct gdb_answers *answers = gdb_answers_create(job->run.run, p->process);
     const struct debugger_options debugger = {
         .client = DEBUGGER_GDB,
         .words = words.we_wordv ?: none,
@@ -305,7 +305,7 @@ static bool row_debug(struct job *job, struct drd_error *e)
         .answer = gdb_answers_give,
         .context = answers,
     };
-    const bool is_done = debugger_run(job->run.store, job->run.process, job->run.count, &debugger, e);
+    const bool is_done = debugger_run(job->run.run, &debugger, e);
     gdb_answers_destroy(answers);
     wordfree(&words);
     return is_done;

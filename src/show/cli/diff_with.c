@@ -289,7 +289,7 @@ static bool drive_one(struct with *w, size_t index, struct drd_error *e)
         .context = w, .jobs = 1,
     };
     w->now = (struct departure){.process = &w->view.process[index]};
-    struct replay *r = replay_create(w->view.store, w->view.process, w->view.count, &options, e);
+    struct replay *r = replay_create(w->view.run, &options, e);
     bool ok = r && replay_run(r, e);
     if (ok)
         w->now.result = *replay_result(r, index);

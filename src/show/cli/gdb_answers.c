@@ -21,9 +21,7 @@
 #define QUOTE 60
 
 struct gdb_answers {
-    struct store *store;
-    const struct store_process *process;
-    size_t count;
+    const struct run *run;
     const struct store_process *own; /* that gdb is on */
     uint64_t begin;                  /* of the run, ns */
     struct fact_index *facts;
@@ -42,12 +40,12 @@ struct ask {
     struct json_writer json; /* or its members */
 };
 
-struct gdb_answers *gdb_answers_create(struct store *s, const struct store_process *process, size_t count, uint32_t number)
+struct gdb_answers *gdb_answers_create(const struct run *run, uint32_t number)
 {
     struct gdb_answers *a = xmalloc(sizeof *a);
-    *a = (struct gdb_answers){ .store = s, .process = process, .count = count, .begin = store_processes_begin(process, count),
-                               .own = store_process_find(process, count, number) };
-    a->symbols = symbols_create(s);
+    *a = (struct gdb_answers){ .run = run, .begin = store_processes_begin(run->process, run->processes),
+                               .own = store_process_find(run->process, run->processes, number) };
+    a->symbols = symbols_create(run->store);
     return a;
 }
 
@@ -63,7 +61,7 @@ void gdb_answers_destroy(struct gdb_answers *a)
 
 static struct gdb_find finder(struct gdb_answers *a, const char *kind)
 {
-    return (struct gdb_find){ .store = a->store, .process = a->process, .count = a->count, .own = a->own, .facts = &a->facts,
+    return (struct gdb_find){ .run = a->run, .own = a->own, .facts = &a->facts,
                               .kind = kind };
 }
 
@@ -104,14 +102,14 @@ static bool sequence_parse(const struct ask *q, const char *text, uint64_t *sequ
     if (!*text)
         return error_set(e, DRD_EXIT_USAGE, "expected an event, such as %s@317 or 317", own->node);
     snprintf(name, sizeof name, "%s%s%s", strchr(text, '@') ? "" : own->node, strchr(text, '@') ? "" : "@", text);
-    if (!named_event_find(q->a->store, name, &process, sequence, e))
+    if (!named_event_find(q->a->run->store, name, &process, sequence, e))
         return false;
     char first[128], last[128];
     return process == own->number ||
            error_set(e, DRD_EXIT_USAGE,
                      "%s belongs to another process; this process has the events %s to %s. To debug it, run drd replay "
                      "%s@%s --gdb",
-                     name, name_of(q, 0, first), name_of(q, own->events - 1, last), store_path(q->a->store), name);
+                     name, name_of(q, 0, first), name_of(q, own->events - 1, last), store_path(q->a->run->store), name);
 }
 
 /* ---- events in words ---- */
@@ -120,7 +118,7 @@ static bool print_event(const struct ask *q, uint64_t sequence, bool details, st
 {
     struct trace_event event;
     char name[128];
-    struct stream *st = stream_open(q->a->store, q->a->own->number, e);
+    struct stream *st = stream_open(q->a->run->store, q->a->own->number, e);
     int found = st ? stream_seek(st, sequence, e) : -1;
     if (found > 0)
         found = stream_next(st, &event, e);
@@ -342,10 +340,10 @@ static bool put_source(struct ask *q, struct drd_error *e)
     char path[PATH_MAX];
     char doubt[SOURCE_DOUBT] = "";
     const struct replay_frame place = replay_frame_at("", q->argument, 1);
-    const bool is_found = source_find(q->a->store, q->a->own->number, &place, path);
+    const bool is_found = source_find(q->a->run->store, q->a->own->number, &place, path);
     (void)e;
     if (!is_found)
-        source_doubt(q->a->store, q->a->own->number, &place, doubt);
+        source_doubt(q->a->run->store, q->a->own->number, &place, doubt);
     jw_put_string(&q->json, "path", is_found ? path : NULL);
     char *visible = text_visible(doubt, strlen(doubt), 0);
     jw_put_string(&q->json, "doubt", visible);
@@ -384,10 +382,9 @@ static bool chain_make(const struct ask *q, FILE *out, struct drd_error *e)
 {
     struct gdb_answers *a = q->a;
     struct conclusion c;
-    const struct run run = { .store = a->store, .process = a->process, .processes = a->count };
-    if (!conclusion_read(&c, &run, NULL, e))
+    if (!conclusion_read(&c, a->run, NULL, e))
         return false;
-    const bool has_chain = conclusion_chain_extend(&c, &run, e);
+    const bool has_chain = conclusion_chain_extend(&c, a->run, e);
     if (has_chain)
         chain_print(q, &c.verdict, out);
     conclusion_fini(&c);

@@ -10,7 +10,7 @@
 struct gdb_answers;
 
 /* The store and the processes are borrowed. `number` is the process that gdb is on. */
-struct gdb_answers *gdb_answers_create(struct store *s, const struct store_process *process, size_t count, uint32_t number);
+struct gdb_answers *gdb_answers_create(const struct run *run, uint32_t number);
 void gdb_answers_destroy(struct gdb_answers *a); /* accepts NULL */
 
 /* For debugger_options.answer; the context is a struct gdb_answers. */

@@ -12,7 +12,7 @@
 bool gdb_find_facts(const struct gdb_find *f, struct drd_error *e)
 {
     if (!*f->facts)
-        *f->facts = fact_index_read(f->store, f->process, f->count, f->own->number, e);
+        *f->facts = fact_index_read(f->run, f->own->number, e);
     return *f->facts != NULL;
 }
 
@@ -41,7 +41,7 @@ static bool event_is(const struct trace_event *event, const char *kind)
 static int scan(const struct gdb_find *f, uint64_t from, uint64_t to, bool last, uint64_t *found, struct drd_error *e)
 {
     struct trace_event event;
-    struct stream *st = stream_open(f->store, f->own->number, e);
+    struct stream *st = stream_open(f->run->store, f->own->number, e);
     int more = st ? stream_seek(st, from, e) : -1, any = 0;
     while (more > 0 && (more = stream_next(st, &event, e)) > 0 && event.sequence < to && !(any && !last))
         if (event_is(&event, f->kind)) {

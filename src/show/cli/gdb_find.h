@@ -6,9 +6,7 @@
 
 /* What is looked for: `kind` "" is whatever drd log shows. `facts` is read when a kind needs it. */
 struct gdb_find {
-    struct store *store;
-    const struct store_process *process; /* all of the run */
-    size_t count;
+    const struct run *run;
     const struct store_process *own;
     struct fact_index **facts;
     const char *kind;

@@ -53,7 +53,7 @@ bool here_replays_all(const struct run_view *v)
         if (!p->number || map_get(&checked, program))
             continue;
         map_put(&checked, program, &checked);
-        replays = replay_is_possible(v->store, v->process, v->count, p->number, &(struct drd_error){0});
+        replays = replay_is_possible(v->run, p->number, &(struct drd_error){0});
     }
     map_fini(&checked);
     return replays;
@@ -62,5 +62,5 @@ bool here_replays_all(const struct run_view *v)
 bool here_resumes(const struct run_view *v)
 {
     const bool is_simulated = store_fact(v->store, "seed", NULL, 0);
-    return here_has_directory(v->store) && (is_simulated || follow_is_whole(v->store, v->process, v->count, NULL));
+    return here_has_directory(v->store) && (is_simulated || follow_is_whole(v->run, NULL));
 }

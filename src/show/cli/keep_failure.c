@@ -19,16 +19,15 @@
 #include "store/passed.h"
 #include "views/show.h"
 
-bool keep_failure_note(struct store *run)
+bool keep_failure_note(struct store *store)
 {
-    const struct store_process *process = NULL;
-    size_t count = 0;
+    const struct run *run = run_of(store, NULL);
     struct workload_log log = {0};
-    if (store_processes(run, &process, &count, NULL))
-        workload_log_read(&log, run, process, count, NULL);
+    if (run)
+        workload_log_read(&log, run, NULL);
     const bool is_broken = log.broken;
     workload_log_fini(&log);
-    return is_broken ? store_fact_set(run, PASSED_WITH_FAILED_TEST, "1", NULL) : output_note_failed_test(run);
+    return is_broken ? store_fact_set(store, PASSED_WITH_FAILED_TEST, "1", NULL) : output_note_failed_test(store);
 }
 
 bool keep_stacks(struct store *run, char *names, struct drd_error *e)

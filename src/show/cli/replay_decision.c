@@ -26,7 +26,7 @@ static bool may_have_decision(const struct run *run, uint32_t process)
     if (events < EVENTS_ALWAYS_READ || access(store_path(run->store), W_OK) != 0)
         return true;
     const struct store_process *p = store_process_find(run->process, run->processes, process);
-    return replay_frames_have_decision(run->store, process) || (p && probed_has_nodes(run->store, p, 1));
+    return replay_frames_have_decision(run->store, process) || (p && probed_has_nodes(&(struct run){run->store, p, 1}));
 }
 
 static bool cause_read(struct conclusion *c, const struct run *run, uint32_t process)

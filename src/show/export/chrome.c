@@ -319,7 +319,7 @@ static void on_after(void *context, const struct trace_event *event)
 
 static void chrome_init(struct chrome *x)
 {
-    view_nodes_init(&x->nodes, x->run->store, x->run->process, x->run->processes);
+    view_nodes_init(&x->nodes, run_of(x->run->store, NULL));
     raft_view_init(&x->view, &x->nodes, on_change, x);
     x->tids = xcalloc(x->nodes.count + 1, sizeof *x->tids);
     x->role = xcalloc(x->nodes.count + 1, sizeof *x->role);

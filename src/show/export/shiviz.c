@@ -157,7 +157,7 @@ static bool shiviz_write(const struct export_run *run, FILE *out, struct export_
         .received = on_received, .lost = on_lost,
         .after = on_after, .wants_probed = true,
     };
-    view_nodes_init(&s.nodes, run->store, run->process, run->processes);
+    view_nodes_init(&s.nodes, run_of(run->store, NULL));
     raft_view_init(&s.view, &s.nodes, on_change, &s);
     clocks_init(&s.clocks, s.nodes.count, s.nodes.count);
     bool good = feed_run(run->store, &s.nodes, &listener, e);

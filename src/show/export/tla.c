@@ -208,7 +208,7 @@ static bool tla_write(const struct export_run *run, FILE *out, struct export_res
     const struct feed_listener listener = {
         .context = &x, .out = out, .event = on_event, .fact = on_fact,
     };
-    view_nodes_init(&x.nodes, run->store, run->process, run->processes);
+    view_nodes_init(&x.nodes, run_of(run->store, NULL));
     raft_view_init(&x.view, &x.nodes, on_change, &x);
     x.members = xcalloc(x.nodes.count, sizeof *x.members);
     bool good = feed_run(run->store, &x.nodes, &listener, e);

@@ -14,7 +14,7 @@ struct reading {
 
 static struct inputs_run inputs_run_of(const struct compared_run *r)
 {
-    return (struct inputs_run){.store = r->run.store, .process = r->run.process, .processes = r->run.processes};
+    return (struct inputs_run){.run = &r->run};
 }
 
 void comparison_begin(struct comparison *c)

@@ -113,9 +113,14 @@ static bool timers_read(const struct compared_run *r, struct search *s, struct d
 {
     struct steps *steps = steps_create(step_see, s);
     const struct raft_observer observer = steps_observer(steps);
-    const struct raft_reading reading = {
-        r->run.store,       r->run.process,   r->run.processes,   &observer,          1,
-        .skip_rules = true, .like = s->model, .event = event_see, .event_context = s, .tap = steps_tap(steps)};
+    const struct raft_reading reading = {&r->run,
+                                         &observer,
+                                         1,
+                                         .skip_rules = true,
+                                         .like = s->model,
+                                         .event = event_see,
+                                         .event_context = s,
+                                         .tap = steps_tap(steps)};
     struct raft_model *again = raft_read(&reading, e);
     const bool is_read = again != NULL;
     steps_finish(steps);

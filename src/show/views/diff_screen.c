@@ -191,7 +191,7 @@ static void drd_command_print(const struct diff_screen *s, const char *label, co
 static bool can_ask_why(const struct comparison *c, int side)
 {
     const struct run *run = &c->side[side].run;
-    return code_can_follow(run->store, run->process, run->processes, c->twins.step[side].at.process);
+    return code_can_follow(run, c->twins.step[side].at.process);
 }
 
 static void step_command_print(const struct diff_screen *s, int side, const char *label, const char *verb, FILE *out)

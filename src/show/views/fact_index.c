@@ -100,13 +100,13 @@ static bool read_all(struct fact_index *x, struct store *s, struct drd_error *e)
             error_set(e, DRD_EXIT_CANNOT, "no space for the temporary index of events"));
 }
 
-struct fact_index *fact_index_read(struct store *s, const struct store_process *process, size_t count, uint32_t number,
+struct fact_index *fact_index_read(const struct run *run, uint32_t number,
                                    struct drd_error *e)
 {
     struct fact_index *x = xcalloc(1, sizeof *x);
-    *x = (struct fact_index){ .process = number, .peers = { .process = process, .processes = count }, .names = 1, .text = temporary_file() };
+    *x = (struct fact_index){ .process = number, .peers = { .process = run->process, .processes = run->processes }, .names = 1, .text = temporary_file() };
     bool ok = x->text || error_set_errno(e, DRD_EXIT_CANNOT, "a temporary file");
-    if (ok && read_all(x, s, e))
+    if (ok && read_all(x, run->store, e))
         return x;
     fact_index_destroy(x);
     return NULL;

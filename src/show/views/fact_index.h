@@ -9,7 +9,7 @@
 struct fact_index;
 
 /* Walk the whole run. NULL: a damaged run, no room for a temporary file. */
-struct fact_index *fact_index_read(struct store *s, const struct store_process *process, size_t count, uint32_t number,
+struct fact_index *fact_index_read(const struct run *run, uint32_t number,
                                    struct drd_error *e);
 void fact_index_destroy(struct fact_index *x); /* accepts NULL */
 

@@ -82,13 +82,13 @@ static void on_fact(void *context, const struct raft_fact *fact)
     add(f, sentence_text(&says, text, sizeof text));
 }
 
-struct log_facts *log_facts_create(struct store *s, const struct store_process *process, size_t count)
+struct log_facts *log_facts_create(const struct run *run)
 {
     struct log_facts *f = xcalloc(1, sizeof *f);
     const struct walk_listener listener = {.context = f, .fact = on_fact};
-    f->peers = (struct peers){.process = process, .processes = count};
+    f->peers = (struct peers){.process = run->process, .processes = run->processes};
     f->walk = walk_create(&listener);
-    walk_attach(f->walk, s);
+    walk_attach(f->walk, run->store);
     return f;
 }
 

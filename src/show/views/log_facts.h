@@ -7,7 +7,7 @@
 
 struct log_facts;
 
-struct log_facts *log_facts_create(struct store *s, const struct store_process *process, size_t count);
+struct log_facts *log_facts_create(const struct run *run);
 void log_facts_destroy(struct log_facts *f);
 
 /* The events of the run, each once and in their order. What this one means: "sends AppendEntries to n2 of term 3: ...",

@@ -394,7 +394,7 @@ static void names_measure(struct graph *x)
 static void graph_init(struct graph *x)
 {
     const struct run_view *v = x->g->view;
-    view_nodes_init(&x->nodes, v->store, v->process, v->count);
+    view_nodes_init(&x->nodes, v->run);
     raft_view_init(&x->view, &x->nodes, on_change, x);
     x->lane = xcalloc(x->nodes.count + 1, sizeof *x->lane);
     x->alive = xcalloc(x->nodes.count + 1, sizeof *x->alive);

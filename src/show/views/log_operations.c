@@ -18,7 +18,7 @@ bool log_operations_read(struct log_operations *l, const struct run_view *run, s
     struct operations *history = &l->all.history;
     *l = (struct log_operations){0};
     checked_read(&l->all, run->run, &(struct drd_error){0});
-    if (!operations_of_clients(history, run->store, run->process, run->count, e))
+    if (!operations_of_clients(history, run->run, e))
         return false;
 
     if (history->count)

@@ -292,7 +292,7 @@ static void endings_date(struct teller *t)
         const struct store_process *p = end->process;
         if (!has_sigkill(p) && !(t->listener && p->status < 0)) /* The latter is too common for a pass in drd log. */
             continue;
-        all = all ?: incidents_read(t->run->store, t->run->process, t->run->count, NULL, false, NULL);
+        all = all ?: incidents_read(t->run->run, NULL, false, NULL);
         const struct incident *i = all ? incidents_end_of(all, p) : NULL;
         if (i && i->signal && i->at.time > p->end)
             end->time = i->at.time;

@@ -27,7 +27,7 @@ static struct short_names short_names_read(const struct run *run)
     struct short_names names = {0};
     struct drd_error ignored = {0};
     conclusion_prepare(run, &ignored);
-    const struct raft_reading reading = {run->store, run->process, run->processes, .skip_rules = true};
+    const struct raft_reading reading = {run, .skip_rules = true};
     struct raft_model *m = raft_read(&reading, &ignored);
     if (m)
         short_names_copy(&names, &m->short_names);
@@ -186,15 +186,14 @@ bool named_event_find(struct store *s, const char *name, uint32_t *process, uint
     return true;
 }
 
-bool named_nodes_to_processes(struct store *s, const struct store_process *process, size_t processes,
-                              const struct args_list *names, bool *wanted, struct drd_error *e)
+bool named_nodes_to_processes(const struct run *run, const struct args_list *names, bool *wanted, struct drd_error *e)
 {
     bool is_found = true;
     for (size_t i = 0; is_found && i < names->count; i++) {
         struct named_nodes all = {0};
-        is_found = named_nodes_add(s, names->item[i], &all, e);
-        for (size_t k = 0; k < processes; k++)
-            wanted[k] |= named_nodes_have(&all, &process[k]);
+        is_found = named_nodes_add(run->store, names->item[i], &all, e);
+        for (size_t k = 0; k < run->processes; k++)
+            wanted[k] |= named_nodes_have(&all, &run->process[k]);
         if (is_found && !text_is(all.item->node, all.item->process))
             cmd_warn("%s shares the process %s with other nodes; all of them are selected", names->item[i],
                      all.item->process);

@@ -44,7 +44,6 @@ void named_step_prepare(const struct run_view *run, const char *name);
 bool named_event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence, struct drd_error *e);
 /* For commands that select whole processes: sets `wanted` for the processes of these nodes, and warns if
  * a process has other nodes too. */
-bool named_nodes_to_processes(struct store *s, const struct store_process *process, size_t processes,
-                              const struct args_list *names, bool *wanted, struct drd_error *e);
+bool named_nodes_to_processes(const struct run *run, const struct args_list *names, bool *wanted, struct drd_error *e);
 
 #endif

@@ -117,8 +117,8 @@ static bool pin_failure(const struct run_view *v, struct drd_error *e)
 {
     struct store *s = store_open(v->path, STORE_WRITE, e);
     struct failure f = {0};
-    bool ok = s && failure_read(&f, s, v->process, v->count, e);
-    if (ok && check_marks_read(&f, s, v->process, v->count))
+    bool ok = s && failure_read(&f, run_of(s, NULL), e);
+    if (ok && check_marks_read(&f, run_of(s, NULL)))
         check_marks_store(&f, s);
     ok = ok && failure_pin(&f, s, e);
     failure_fini(&f);

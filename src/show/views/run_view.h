@@ -4,7 +4,7 @@
 
 #include "views/context.h"
 #include "store/refs.h"
-#include "store/run.h"
+#include "store/store.h"
 
 struct run_view {
     char path[PATH_MAX];

@@ -21,7 +21,7 @@ struct show_frames *show_frames_read(const struct run_view *v, const struct stor
 {
     uint64_t acting;
     struct show_frames *f = xcalloc(1, sizeof *f);
-    if (replay_frames(v->store, v->process, v->count, p->number, sequence, f->frame, FRAMES_MAX, &f->count, f->note, e) &&
+    if (replay_frames(v->run, p->number, sequence, f->frame, FRAMES_MAX, &f->count, f->note, e) &&
         replay_frames_acting(v->store, p->number, sequence, &acting, e)) {
         if (acting != sequence)
             event_name(p, acting, f->acting, sizeof f->acting);

@@ -90,9 +90,9 @@ static bool operations_read(struct checked *all, const struct run_view *run, str
 {
     struct step_view view = {0};
     bool is_read = step_view_open(&view, run, STEPS_AS_DATA, e) && checked_read(all, run->run, e) &&
-                   operations_of_clients(&all->history, run->store, run->process, run->count, e);
+                   operations_of_clients(&all->history, run->run, e);
     if (is_read && view.names.model && view.names.model->nodes)
-        is_read = operations_of_nodes(&all->history, run->store, run->process, run->count, view.names.model, e);
+        is_read = operations_of_nodes(&all->history, run->run, view.names.model, e);
     step_view_close(&view);
     return is_read;
 }

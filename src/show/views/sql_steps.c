@@ -175,7 +175,7 @@ static bool may_have_probed_messages(const struct run_view *run)
     sqlite3 *db = store_database(run->store);
     if (store_is_autopsy(run->store))
         return false;
-    if (probed_has_nodes(run->store, run->process, run->count))
+    if (probed_has_nodes(run->run))
         return true;
     if (has_row(db, "SELECT 1 FROM name WHERE type IN ('AppendEntries', 'RequestVote')"))
         return false;

@@ -255,7 +255,7 @@ static void search_init(struct search *s, struct step_moment *m, const struct st
 static bool searches_run(struct searches *all, const struct step_view *v, struct drd_error *e)
 {
     const struct raft_observer observer = {all, searches_reset, searches_see};
-    struct raft_reading reading = {v->run->store, v->run->process, v->run->count, &observer, 1, .skip_rules = true};
+    struct raft_reading reading = {v->run->run, &observer, 1, .skip_rules = true};
     reading.like = v->names.model;
     reading.event = searches_event;
     reading.event_context = all;

@@ -56,7 +56,7 @@ bool step_view_open(struct step_view *v, const struct run_view *run, enum step_v
     if (v->conclusion)
         return true;
 
-    const struct raft_reading reading = {run->store, run->process, run->count, .skip_rules = !wants_cause};
+    const struct raft_reading reading = {run->run, .skip_rules = !wants_cause};
     struct raft_model *m = raft_read(&reading, e);
     if (m && needs_probes(m, run->run)) {
         raft_model_destroy(m);
@@ -109,9 +109,7 @@ int step_view_name_width(const struct step_view *v)
 bool step_view_read(const struct step_view *v, const struct step_pass *pass, struct drd_error *e)
 {
     const struct raft_observer observer[] = {steps_observer(pass->steps), {pass->context, NULL, pass->fact}};
-    const struct raft_reading reading = {v->run->store,
-                                         v->run->process,
-                                         v->run->count,
+    const struct raft_reading reading = {v->run->run,
                                          observer,
                                          2,
                                          .skip_rules = true,

@@ -94,7 +94,8 @@ static void the_cache_is_exact_bounded_and_without_secrets(void **state)
     char directory[PATH_MAX];
     assert_true(temporary_tree_create("graphs", directory, NULL) && !chdir(directory));
     struct store_process process = {.number = 1, .exe = directory + strlen(directory)};
-    struct graph_request r = {store_create("run.drd", NULL), &process, 1, 1, .cache = directory};
+    const struct run run = {store_create("run.drd", NULL), &process, 1};
+    struct graph_request r = {&run, 1, .cache = directory};
     struct graph *g =
         graph_image_build(&(struct graph){.process = 1, .insn = (const void *)(uint64_t[8]){0}, .insns = 1},
                           &(struct op_ring){&(struct op){.value = 7}, 1, 1, 2});
@@ -106,7 +107,7 @@ static void the_cache_is_exact_bounded_and_without_secrets(void **state)
     assert_false(is_cached(&r));
 
     char secret[] = "API_TOKEN=not-a-real-one-0123456789";
-    assert_true(mask_begin(r.store, &(struct mask_sources){.environment = (char *[]){secret, NULL}}, NULL));
+    assert_true(mask_begin(r.run->store, &(struct mask_sources){.environment = (char *[]){secret, NULL}}, NULL));
     graph_cache_put(&r, g);
     glob_t all;
     assert_false(glob("graph-*", 0, NULL, &all));
@@ -114,7 +115,7 @@ static void the_cache_is_exact_bounded_and_without_secrets(void **state)
 
     globfree(&all);
     graph_free(g);
-    store_close(r.store);
+    store_close(r.run->store);
     temporary_tree_remove(directory);
 }
 

@@ -47,7 +47,7 @@ static uint64_t blocked_in_write(void)
 
     uint64_t sum = 0;
     struct store *s = store_open("run.drd", STORE_READ, NULL);
-    struct incidents *all = incidents_read(s, &process, 1, NULL, false, NULL);
+    struct incidents *all = incidents_read(&(struct run){s, &process, 1}, NULL, false, NULL);
     assert_non_null(all);
     for (const struct incident *i = NULL; (i = incidents_next(all, i, INCIDENT_BLOCKED, NULL));)
         sum += i->call == SYS_write ? i->until - i->at.time : 0;

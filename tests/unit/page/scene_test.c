@@ -20,8 +20,11 @@ static void stage_open(struct stage *s, int trace)
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/traces/T%02d.drd", DRD_SOURCE_DIR, trace);
     judged_open(&s->run, path, STORE_READ);
-    s->view = (struct run_view){.store = s->run.store, .process = s->run.process, .count = s->run.processes};
-    pins_init(&s->pins, &s->run.conclusion.verdict, s->run.store, &screen, &why);
+    s->view = (struct run_view){.run = s->run.run};
+    s->view.store = s->view.run->store;
+    s->view.process = s->view.run->process;
+    s->view.count = s->view.run->processes;
+    pins_init(&s->pins, &s->run.conclusion.verdict, s->view.store, &screen, &why);
     assert_true(scene_init(&s->scene, &s->view, &s->pins, NULL, SCENE_DRAWN, &(struct drd_error){0}));
 }
 

@@ -22,7 +22,7 @@
 
 /* --- a run under construction: events go to an index, rows come out of its database --- */
 
-struct run {
+struct recording {
     sqlite3 *db;
     struct index *index;
     uint64_t sequence[16];
@@ -31,7 +31,7 @@ struct run {
 
 static int run_begin(void **state)
 {
-    struct run *r = calloc(1, sizeof *r);
+    struct recording *r = calloc(1, sizeof *r);
     assert_non_null(r);
     assert_int_equal(sqlite3_open(":memory:", &r->db), SQLITE_OK);
     assert_int_equal(sqlite3_exec(r->db, "CREATE TABLE process(number INTEGER PRIMARY KEY, node TEXT, incarnation, event_base INTEGER,"
@@ -45,7 +45,7 @@ static int run_begin(void **state)
 
 static int run_end(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     index_destroy(r->index);
     sqlite3_close(r->db);
     free(r);
@@ -57,7 +57,7 @@ static struct trace_bytes text(const char *s)
     return (struct trace_bytes){(const uint8_t *)s, strlen(s)};
 }
 
-static struct trace_event event(struct run *r, uint32_t process, int32_t code, int64_t result)
+static struct trace_event event(struct recording *r, uint32_t process, int32_t code, int64_t result)
 {
     struct trace_event e = {.process = process, .code = code, .call = code >= 0 ? code : -1, .result = result, .complete = true};
     e.sequence = r->sequence[process]++;
@@ -66,7 +66,7 @@ static struct trace_event event(struct run *r, uint32_t process, int32_t code, i
     return e;
 }
 
-static void feed(struct run *r, const struct trace_event *e)
+static void feed(struct recording *r, const struct trace_event *e)
 {
     struct drd_error error = {0};
     if (!index_event(r->index, e, &error))
@@ -74,7 +74,7 @@ static void feed(struct run *r, const struct trace_event *e)
 }
 
 /* A call with integers only. */
-static void call(struct run *r, uint32_t process, int32_t nr, int64_t result, int64_t a, int64_t b, int64_t c)
+static void call(struct recording *r, uint32_t process, int32_t nr, int64_t result, int64_t a, int64_t b, int64_t c)
 {
     struct trace_event e = event(r, process, nr, result);
     e.argument[0] = a;
@@ -85,7 +85,7 @@ static void call(struct run *r, uint32_t process, int32_t nr, int64_t result, in
 
 #define CHILD_PID 77
 
-static void start(struct run *r, uint32_t process, const char *how, uint32_t parent, bool same_pid, const char *cwd)
+static void start(struct recording *r, uint32_t process, const char *how, uint32_t parent, bool same_pid, const char *cwd)
 {
     uint8_t map[512], *p = pack_map_header(map, cwd ? 5 : 4);
     p = pack_uint(mempcpy(pack_str_header(p, 3), "pid", 3), CHILD_PID);
@@ -103,7 +103,7 @@ static void start(struct run *r, uint32_t process, const char *how, uint32_t par
     feed(r, &e);
 }
 
-static void connection(struct run *r, uint32_t process, int fd, int role, const void *local, const void *peer, size_t size)
+static void connection(struct recording *r, uint32_t process, int fd, int role, const void *local, const void *peer, size_t size)
 {
     struct trace_event e = event(r, process, TRACE_CONNECTION, 0);
     e.fields = 4;
@@ -120,7 +120,7 @@ static struct sockaddr_in ip(uint16_t port)
 }
 
 /* Process 1 connects from port 40000 to process 2 on port 7000: descriptors 5 and 6. */
-static void pair(struct run *r)
+static void pair(struct recording *r)
 {
     struct sockaddr_in client = ip(40000), server = ip(7000);
     call(r, 1, SYS_socket, 5, AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
@@ -130,7 +130,7 @@ static void pair(struct run *r)
     connection(r, 2, 6, 1, &server, &client, sizeof client);
 }
 
-static void send_bytes(struct run *r, uint32_t process, int fd, const char *bytes, int64_t result)
+static void send_bytes(struct recording *r, uint32_t process, int fd, const char *bytes, int64_t result)
 {
     struct trace_event e = event(r, process, SYS_sendto, result);
     e.argument[0] = fd;
@@ -138,7 +138,7 @@ static void send_bytes(struct run *r, uint32_t process, int fd, const char *byte
     feed(r, &e);
 }
 
-static void receive_bytes(struct run *r, uint32_t process, int fd, const char *bytes)
+static void receive_bytes(struct recording *r, uint32_t process, int fd, const char *bytes)
 {
     struct trace_event e = event(r, process, SYS_recvfrom, (int64_t)strlen(bytes));
     e.argument[0] = fd;
@@ -146,7 +146,7 @@ static void receive_bytes(struct run *r, uint32_t process, int fd, const char *b
     feed(r, &e);
 }
 
-static void opened(struct run *r, uint32_t process, const char *path, int flags, int fd)
+static void opened(struct recording *r, uint32_t process, const char *path, int flags, int fd)
 {
     struct trace_event e = event(r, process, SYS_openat, fd);
     e.argument[0] = AT_FDCWD;
@@ -155,7 +155,7 @@ static void opened(struct run *r, uint32_t process, const char *path, int flags,
     feed(r, &e);
 }
 
-static void written(struct run *r, uint32_t process, int32_t nr, int fd, const char *bytes, int64_t result, int64_t offset)
+static void written(struct recording *r, uint32_t process, int32_t nr, int fd, const char *bytes, int64_t result, int64_t offset)
 {
     struct trace_event e = event(r, process, nr, result);
     e.argument[0] = fd;
@@ -164,7 +164,7 @@ static void written(struct run *r, uint32_t process, int32_t nr, int fd, const c
     feed(r, &e);
 }
 
-static void two_paths(struct run *r, uint32_t process, int32_t nr, const char *from, const char *to)
+static void two_paths(struct recording *r, uint32_t process, int32_t nr, const char *from, const char *to)
 {
     struct trace_event e = event(r, process, nr, 0);
     e.input[0] = text(from);
@@ -173,7 +173,7 @@ static void two_paths(struct run *r, uint32_t process, int32_t nr, const char *f
 }
 
 /* The rows of a query, as text: columns separated by blanks, rows by newlines. */
-static void rows(struct run *r, const char *query, const char *expected)
+static void rows(struct recording *r, const char *query, const char *expected)
 {
     sqlite3_stmt *s;
     char out[4096] = "";
@@ -193,7 +193,7 @@ static void rows(struct run *r, const char *query, const char *expected)
                  "FROM message ORDER BY id"
 #define WRITES "SELECT process, sequence, path, offset, length, sync_sequence FROM durable_write ORDER BY process, sequence"
 
-static void finish(struct run *r)
+static void finish(struct recording *r)
 {
     assert_true(index_finish(r->index, NULL));
 }
@@ -202,7 +202,7 @@ static void finish(struct run *r)
 
 static void messages(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     pair(r);
     send_bytes(r, 1, 5, "hello", 5);  /* 1@3 */
     send_bytes(r, 1, 5, "world!", 3); /* 1@4: three of six went out */
@@ -219,7 +219,7 @@ static void messages(void **state)
 
 static void reconnect_with_the_same_ports(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     pair(r);
     send_bytes(r, 1, 5, "one", 3);
     receive_bytes(r, 2, 6, "one");
@@ -234,7 +234,7 @@ static void reconnect_with_the_same_ports(void **state)
 
 static void connect_is_repeated(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_in client = ip(40000), server = ip(7000);
     pair(r);
     connection(r, 1, 5, 0, &client, &server, sizeof client);
@@ -247,7 +247,7 @@ static void connect_is_repeated(void **state)
 /* The first connection was never accepted: the second one with the same ports is another. */
 static void never_accepted(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_in client = ip(40000), server = ip(7000);
     connection(r, 1, 5, 0, &client, &server, sizeof client);
     send_bytes(r, 1, 5, "gone", 4);
@@ -262,7 +262,7 @@ static void never_accepted(void **state)
 /* A client that is gone before it is accepted; sender not recorded; a dual-stack listener. */
 static void late_accept(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_in client = ip(40001), server = ip(7000);
     struct sockaddr_in6 client6 = {.sin6_family = AF_INET6, .sin6_port = htons(40001)};
     struct sockaddr_in6 server6 = {.sin6_family = AF_INET6, .sin6_port = htons(7000)};
@@ -280,7 +280,7 @@ static void late_accept(void **state)
 
 static void unix_sockets(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_un path = {.sun_family = AF_UNIX, .sun_path = "/run/s.sock"};
     sa_family_t nameless = AF_UNIX;
     for (int i = 0; i < 2; i++) { /* two clients, accepted in the order of their connects */
@@ -309,7 +309,7 @@ static void unix_sockets(void **state)
 /* Which client came first is not known for sure: what they said tells them apart. */
 static void unix_clients_out_of_order(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_un path = {.sun_family = AF_UNIX, .sun_path = "/run/s.sock"};
     struct sockaddr_un none = {.sun_family = AF_UNIX};
     connection(r, 1, 5, 0, &none, &path, sizeof path);
@@ -328,7 +328,7 @@ static void unix_clients_out_of_order(void **state)
 
 static void only_one_end_recorded(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_in client = ip(40000), server = ip(7000);
     call(r, 2, SYS_accept4, 6, 3, 0, 0);
     connection(r, 2, 6, 1, &server, &client, sizeof client);
@@ -342,7 +342,7 @@ static void only_one_end_recorded(void **state)
 /* A blocking send: TRACE_ENTER holds the bytes, the record after it the result. */
 static void blocking_send(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     pair(r);
     struct trace_event e = event(r, 1, TRACE_ENTER, 0);
     e.call = SYS_write;
@@ -365,7 +365,7 @@ static void blocking_send(void **state)
 
 static void send_cut_by_a_kill(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     pair(r);
     struct trace_event e = event(r, 1, SYS_write, 0);
     e.complete = false;
@@ -380,7 +380,7 @@ static void send_cut_by_a_kill(void **state)
 /* The child that handles a connection is the one that talks; dup and close do not end it. */
 static void fork_and_dup(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     pair(r);
     struct trace_event e = event(r, 2, TRACE_FORK, 0);
     e.field[0] = 3;
@@ -398,7 +398,7 @@ static void fork_and_dup(void **state)
 /* exec keeps what has no CLOEXEC; the child of vfork has a table of its own. */
 static void exec_and_vfork(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     pair(r); /* process 1: descriptor 5 */
     call(r, 1, SYS_fcntl, 9, 5, F_DUPFD_CLOEXEC, 9);
     feed(r, &(struct trace_event){.process = 1, .code = TRACE_VFORK_BEGIN, .call = -1, .sequence = r->sequence[1]++});
@@ -421,7 +421,7 @@ static void exec_and_vfork(void **state)
 
 static void peek_and_sendfile(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     pair(r);
     send_bytes(r, 1, 5, "ab", 2);
     struct trace_event e = event(r, 2, SYS_recvfrom, 2);
@@ -440,7 +440,7 @@ static void peek_and_sendfile(void **state)
 
 static void durable_writes(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     start(r, 1, "exec", 0, false, "/data/../n1");
     opened(r, 1, "./log", O_RDWR | O_CREAT, 4);
     written(r, 1, SYS_write, 4, "abcdef", 6, 0);   /* 1@2 */
@@ -456,7 +456,7 @@ static void durable_writes(void **state)
 /* What is written while an fsync runs in another thread waits for the next one. */
 static void fsync_in_another_thread(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     opened(r, 1, "/log", O_RDWR, 4);
     written(r, 1, SYS_write, 4, "one", 3, 0); /* 1@1 */
     r->thread = 1;
@@ -476,7 +476,7 @@ static void fsync_in_another_thread(void **state)
 
 static void append_and_rename(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     opened(r, 1, "/log.tmp", O_WRONLY | O_APPEND | O_CREAT | O_TRUNC, 4);
     written(r, 1, SYS_write, 4, "head", 4, 0);
     call(r, 1, SYS_lseek, 0, 4, 0, SEEK_SET);
@@ -491,7 +491,7 @@ static void append_and_rename(void **state)
 /* Go's exec.Cmd with a Dir changes the directory in the child of vfork. */
 static void directory_of_vfork_child(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     start(r, 1, "exec", 0, false, "/test");
     call(r, 1, TRACE_VFORK_BEGIN, 0, 0, 0, 0);
     struct trace_event change = event(r, 1, SYS_chdir, 0);
@@ -505,7 +505,7 @@ static void directory_of_vfork_child(void **state)
     rows(r, WRITES, "1 5 /test/log 0 4 6\n");
 }
 
-static void linked(struct run *r, int directory, const char *from, const char *to, int flags)
+static void linked(struct recording *r, int directory, const char *from, const char *to, int flags)
 {
     struct trace_event e = event(r, 1, SYS_linkat, 0);
     e.argument[0] = directory;
@@ -519,7 +519,7 @@ static void linked(struct run *r, int directory, const char *from, const char *t
 /* Two files of one directory without names get them when they are complete, in both ways of open(2). */
 static void named_when_complete(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     opened(r, 1, "/data", O_WRONLY | TRACE_O_TMPFILE, 4);
     opened(r, 1, "/data", O_WRONLY | TRACE_O_TMPFILE, 5);
     written(r, 1, SYS_write, 4, "meta", 4, 0);
@@ -532,7 +532,7 @@ static void named_when_complete(void **state)
     rows(r, WRITES, "1 2 /data/snapshot.meta 0 4 6\n1 3 /data/snapshot 0 5 7\n");
 }
 
-static void submit_and_finish(struct run *r, int flags, uint32_t opcode)
+static void submit_and_finish(struct recording *r, int flags, uint32_t opcode)
 {
     uint8_t submit[20 + 4];
     uint32_t fd = 4, length = 4;
@@ -573,7 +573,7 @@ static void asynchronous_and_durable(void **state)
 
 static void named_events(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct trace_event e = event(r, 1, TRACE_DRAW, 0);
     e.field_bytes[0] = text("rand");
     e.field[1] = 42;
@@ -610,7 +610,7 @@ static void named_events(void **state)
 /* Events that make no sense are ignored. */
 static void strange_events(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     const uint8_t junk[] = {2, 0, 255, 255, 255, 255};
     for (int32_t nr = TRACE_CODE_MIN; nr < CALL_MAX; nr++)
         for (int64_t value = -2; value < 3; value++) {

@@ -21,7 +21,7 @@
 #define FACTS_MAX 64
 
 /* What was told: a line each, and the ids of messages. */
-struct run {
+struct recording {
     struct walk *walk;
     uint64_t sequence[16];
     uint32_t thread;
@@ -36,7 +36,7 @@ static void told(void *context, const struct raft_fact *f)
 {
     static const char *const kinds[] = {"sent", "received", "term", "vote", "role", "append", "truncate", "rewritten", "commit",
                                         "apply", "snapshot", "configuration", "node", "start", "fault", "failed", "text"};
-    struct run *r = context;
+    struct recording *r = context;
     assert_true(r->told < FACTS_MAX);
     r->id[r->told] = f->message ? f->message->id : 0;
     if (f->message) {
@@ -53,7 +53,7 @@ static void told(void *context, const struct raft_fact *f)
 
 static int run_begin(void **state)
 {
-    struct run *r = calloc(1, sizeof *r);
+    struct recording *r = calloc(1, sizeof *r);
     assert_non_null(r);
     struct walk_listener listener = {.context = r, .fact = told};
     assert_non_null(r->walk = walk_create(&listener));
@@ -63,14 +63,14 @@ static int run_begin(void **state)
 
 static int run_end(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     walk_destroy(r->walk);
     free(r);
     return 0;
 }
 
 /* Everything told since the last look, in order. */
-static void expect(struct run *r, const char *lines)
+static void expect(struct recording *r, const char *lines)
 {
     char all[FACTS_MAX * sizeof *r->line] = "";
     for (unsigned i = 0; i < r->told; i++) {
@@ -86,7 +86,7 @@ static struct trace_bytes text(const char *s)
     return (struct trace_bytes){(const uint8_t *)s, strlen(s)};
 }
 
-static struct trace_event event(struct run *r, uint32_t process, int32_t code, int64_t result)
+static struct trace_event event(struct recording *r, uint32_t process, int32_t code, int64_t result)
 {
     struct trace_event e = {.process = process, .code = code, .call = code >= 0 ? code : -1, .result = result,
                             .complete = true};
@@ -96,13 +96,13 @@ static struct trace_event event(struct run *r, uint32_t process, int32_t code, i
     return e;
 }
 
-static void feed(struct run *r, const struct trace_event *e)
+static void feed(struct recording *r, const struct trace_event *e)
 {
     walk_event(r->walk, e);
 }
 
 /* A call with a descriptor and bytes given to it or taken from it. */
-static void call(struct run *r, uint32_t process, int32_t nr, int64_t result, int64_t fd, const char *in, const char *out)
+static void call(struct recording *r, uint32_t process, int32_t nr, int64_t result, int64_t fd, const char *in, const char *out)
 {
     struct trace_event e = event(r, process, nr, result);
     e.argument[0] = fd;
@@ -113,7 +113,7 @@ static void call(struct run *r, uint32_t process, int32_t nr, int64_t result, in
 
 /* --- messages --- */
 
-static void connection(struct run *r, uint32_t process, int fd, int role, const void *local, const void *peer, size_t size)
+static void connection(struct recording *r, uint32_t process, int fd, int role, const void *local, const void *peer, size_t size)
 {
     struct trace_event e = event(r, process, TRACE_CONNECTION, 0);
     e.fields = 4;
@@ -135,7 +135,7 @@ static struct sockaddr_in ip(uint16_t port)
 
 static void ids_over_tcp(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_in client = ip(40000), server = ip(7000);
     connection(r, 1, 5, 0, &client, &server, sizeof client);
     SENT(r, 1, 5, ASK(1)); /* before the other end is accepted */
@@ -159,7 +159,7 @@ static void ids_over_tcp(void **state)
 /* Which client is which shows when its bytes arrive. */
 static void ids_over_unix(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_un path = {.sun_family = AF_UNIX, .sun_path = "/run/s.sock"}, none = {.sun_family = AF_UNIX};
     connection(r, 1, 5, 0, &none, &path, sizeof path);
     connection(r, 3, 5, 0, &none, &path, sizeof path);
@@ -174,7 +174,7 @@ static void ids_over_unix(void **state)
 
 static void threads(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_in client = ip(40000), server = ip(7000);
     connection(r, 1, 5, 0, &client, &server, sizeof client);
     r->thread = 3;
@@ -184,7 +184,7 @@ static void threads(void **state)
 
 static void clients(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_un path = {.sun_family = AF_UNIX, .sun_path = "/run/s.sock"}, none = {.sun_family = AF_UNIX};
     const char *write = "{\"id\":7,\"method\":\"transact\",\"params\":[\"DRD\",{\"op\":\"wait\",\"table\":\"kv\"},"
                         "{\"op\":\"insert\",\"table\":\"kv\"}]}";
@@ -226,7 +226,7 @@ static void clients(void **state)
 
 static void ovsdb_messages(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_in client = ip(40000), server = ip(7000);
     connection(r, 1, 5, 0, &client, &server, sizeof client);
     SENT(r, 1, 5, "{\"id\":null,\"method\":\"vote_reply\",\"params\":[{\"to\":\"a\",\"from\":\"b\",\"term\":4,"
@@ -261,7 +261,7 @@ static void ovsdb_messages(void **state)
 }
 
 /* A message of libraft: type and header, words of 64 bits. */
-static void libraft_sent(struct run *r, uint64_t type, size_t words, const uint64_t *word)
+static void libraft_sent(struct recording *r, uint64_t type, size_t words, const uint64_t *word)
 {
     uint64_t bytes[16] = {type, 8 * words};
     memcpy(bytes + 2, word, 8 * words);
@@ -275,7 +275,7 @@ static void libraft_sent(struct run *r, uint64_t type, size_t words, const uint6
 /* Lengths of all versions: without flags (V1), with them, and the flags that 0.18 added to results. */
 static void libraft_messages(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_in client = ip(40000), server = ip(7000);
     uint64_t handshake[5] = {1, 1, 16};
     connection(r, 1, 5, 0, &client, &server, sizeof client);
@@ -308,7 +308,7 @@ static void libraft_messages(void **state)
 /* What goes out first, when the connection is there, or in pieces, when there is room, may have been made long before. */
 static void messages_that_waited(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct sockaddr_in client = ip(40000), server = ip(7000);
     connection(r, 1, 5, 0, &client, &server, sizeof client);
     SENT(r, 1, 5, ASK(1));
@@ -325,7 +325,7 @@ static void messages_that_waited(void **state)
     assert_true(r->message.queued);
 }
 
-static void passed(struct run *r, uint32_t process, bool sends, int fd, const void *bytes, size_t length)
+static void passed(struct recording *r, uint32_t process, bool sends, int fd, const void *bytes, size_t length)
 {
     struct trace_event e = event(r, process, sends ? SYS_write : SYS_read, (int64_t)length);
     e.argument[0] = fd;
@@ -336,7 +336,7 @@ static void passed(struct run *r, uint32_t process, bool sends, int fd, const vo
 /* Node 1 asks node 2 for its vote. Both processes speak TLS outside, and plainly with their own node. */
 static void libraft_inside_of_tls(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     const int32_t pair[2] = {7, 8};
     uint64_t handshake[5] = {1, 1, 16}, vote[] = {3, 32, 7, 1, 20, 6};
     struct sockaddr_un own = {.sun_family = AF_UNIX, .sun_path = "\0dqlite-2"}, none = {.sun_family = AF_UNIX};
@@ -383,7 +383,7 @@ static void waits_for_ever(void **state)
 {
     const char *ask = "GET /raft/stream/other/1 HTTP/1.1\r\n\r\n";
     const char *head = "HTTP/1.1 200 OK\r\nX-Etcd-Cluster-Id: 1\r\nContent-Type: a/b\r\nTransfer-Encoding: chunked\r\n\r\n";
-    struct run *r = *state;
+    struct recording *r = *state;
     for (int pieces = 3; pieces <= 300; pieces += 297) {
         size_t unread = 0;
         const struct walk_listener listener = {.context = &unread, .message = count_data};
@@ -405,7 +405,7 @@ static void waits_for_ever(void **state)
 /* Other socketpairs are a program's own. */
 static void socketpairs(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     const int32_t pair[2] = {7, 8};
     struct trace_event e = event(r, 1, SYS_socketpair, 0);
     e.argument[1] = SOCK_STREAM;
@@ -421,7 +421,7 @@ static void socketpairs(void **state)
 
 /* --- files --- */
 
-static void opened(struct run *r, uint32_t process, const char *path, int flags, int fd)
+static void opened(struct recording *r, uint32_t process, const char *path, int flags, int fd)
 {
     struct trace_event e = event(r, process, SYS_openat, fd);
     e.argument[0] = AT_FDCWD;
@@ -431,7 +431,7 @@ static void opened(struct run *r, uint32_t process, const char *path, int flags,
 }
 
 /* A call with integers only. */
-static void plain(struct run *r, uint32_t process, int32_t nr, int64_t result, int64_t a, int64_t b, int64_t c)
+static void plain(struct recording *r, uint32_t process, int32_t nr, int64_t result, int64_t a, int64_t b, int64_t c)
 {
     struct trace_event e = event(r, process, nr, result);
     e.argument[0] = a;
@@ -440,7 +440,7 @@ static void plain(struct run *r, uint32_t process, int32_t nr, int64_t result, i
     feed(r, &e);
 }
 
-static void entered(struct run *r, uint32_t process, int32_t nr, int64_t fd)
+static void entered(struct recording *r, uint32_t process, int32_t nr, int64_t fd)
 {
     struct trace_event e = event(r, process, TRACE_ENTER, 0);
     e.call = nr;
@@ -460,7 +460,7 @@ static const char *record(unsigned term)
     return line;
 }
 
-static void wrote(struct run *r, uint32_t process, int fd, unsigned term)
+static void wrote(struct recording *r, uint32_t process, int fd, unsigned term)
 {
     const char *bytes = record(term);
     call(r, process, SYS_write, (int64_t)strlen(bytes), fd, bytes, NULL);
@@ -468,7 +468,7 @@ static void wrote(struct run *r, uint32_t process, int fd, unsigned term)
 
 static void written_then_durable(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     opened(r, 1, "/n1.db", O_RDWR | O_CREAT, 4);
     wrote(r, 1, 4, 1);
     wrote(r, 1, 4, 2);
@@ -491,7 +491,7 @@ static void written_then_durable(void **state)
 static void written_during_the_sync(void **state)
 {
     static const int32_t calls[] = {SYS_fsync, SYS_fdatasync, SYS_syncfs, SYS_sync};
-    struct run *r = *state;
+    struct recording *r = *state;
     opened(r, 1, "/n1.db", O_RDWR | O_CREAT, 4);
     for (unsigned i = 0; i < 4; i++) {
         char lines[128];
@@ -516,7 +516,7 @@ static void written_during_the_sync(void **state)
 /* What went with the power is said anew by the process that read the file back without it. */
 static void written_again_after_a_loss(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     opened(r, 1, "/n1.db", O_RDWR | O_CREAT, 4);
     wrote(r, 1, 4, 1);
     plain(r, 1, SYS_fsync, 0, 4, 0, 0);
@@ -534,7 +534,7 @@ static void written_again_after_a_loss(void **state)
 
 static void durable_by_flags(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     opened(r, 1, "/n1.db", O_RDWR | O_CREAT, 4);
     struct trace_event e = event(r, 1, SYS_pwritev2, (int64_t)strlen(record(1)));
     e.argument[0] = 4;
@@ -544,7 +544,7 @@ static void durable_by_flags(void **state)
     expect(r, "1@1/0 term written durable 0:1\n");
 }
 
-static void device(struct run *r, uint32_t process, int fd, uint64_t dev)
+static void device(struct recording *r, uint32_t process, int fd, uint64_t dev)
 {
     uint8_t st[144] = {0};
     struct trace_event e = event(r, process, SYS_newfstatat, 0);
@@ -557,7 +557,7 @@ static void device(struct run *r, uint32_t process, int fd, uint64_t dev)
 
 static void another_file_system(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     opened(r, 1, "/n1.db", O_RDWR | O_CREAT, 4);
     opened(r, 1, "/mnt/lock", O_RDWR | O_CREAT, 5);
     wrote(r, 1, 4, 1);
@@ -573,7 +573,7 @@ static void another_file_system(void **state)
 
 static void mapped(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     opened(r, 1, "/n1.db", O_RDWR | O_CREAT, 4);
     struct trace_event e = event(r, 1, SYS_mmap, 1 << 20);
     e.argument[1] = 5000;
@@ -588,7 +588,7 @@ static void mapped(void **state)
     expect(r, "1@5/0 term durable again 0:1\n");
 }
 
-static void renamed(struct run *r, uint32_t process, const char *from, const char *to, int64_t result)
+static void renamed(struct recording *r, uint32_t process, const char *from, const char *to, int64_t result)
 {
     struct trace_event e = event(r, process, SYS_rename, result);
     e.input[0] = text(from);
@@ -598,7 +598,7 @@ static void renamed(struct run *r, uint32_t process, const char *from, const cha
 
 static void failures(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     opened(r, 1, "/d/n1.db", O_RDWR | O_CREAT, 4);
     call(r, 1, SYS_write, -28, 4, record(1), NULL); /* known by what should have been written */
     expect(r, "1@1/0 failed 0:0 write n1.db: ENOSPC\n");
@@ -637,7 +637,7 @@ static const char *whole_log(void)
     return out;
 }
 
-static void took(struct run *r, uint32_t process, int fd, const char *bytes, size_t length)
+static void took(struct recording *r, uint32_t process, int fd, const char *bytes, size_t length)
 {
     struct trace_event e = event(r, process, SYS_read, (int64_t)length);
     e.argument[0] = fd;
@@ -647,7 +647,7 @@ static void took(struct run *r, uint32_t process, int fd, const char *bytes, siz
 
 static void read_back(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     const char *log = whole_log();
     size_t length = strlen(log), first = 300;
     opened(r, 1, "/n1.db", O_RDWR, 4);
@@ -671,7 +671,7 @@ static void read_back(void **state)
 /* Another process reads at the same time; one that could not write is no server. */
 static void several_readers(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     const char *log = whole_log();
     opened(r, 1, "/n1.db", O_RDWR, 4);
     opened(r, 2, "/n1.db", O_RDWR, 4);
@@ -693,7 +693,7 @@ static void several_readers(void **state)
 
 static void read_by_mapping(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     opened(r, 1, "/n1.db", O_RDWR, 4);
     struct trace_event e = event(r, 1, SYS_mmap, 1 << 20);
     e.argument[1] = 8192;
@@ -707,7 +707,7 @@ static void read_by_mapping(void **state)
 /* Every process that reads or is new: memory stays bounded. */
 static void many_readers(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     opened(r, 1, "/n1.db", O_RDWR, 4);
     for (int i = 0; i < 100; i++) {
         opened(r, 1, "/n1.db", O_RDWR, 5 + i);
@@ -718,7 +718,7 @@ static void many_readers(void **state)
 
 /* --- processes, faults, words --- */
 
-static void start(struct run *r, uint32_t process, const char *exe, uint32_t parent)
+static void start(struct recording *r, uint32_t process, const char *exe, uint32_t parent)
 {
     uint8_t map[512], *p = pack_map_header(map, exe ? 3 : 2);
     const char *words[] = {"how", exe ? "exec" : "fork", "parent", NULL, "exe", exe};
@@ -739,7 +739,7 @@ static void start(struct run *r, uint32_t process, const char *exe, uint32_t par
 
 static void starts(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     start(r, 1, "/usr/bin/server", 0);
     start(r, 2, NULL, 1);
     start(r, 3, NULL, 2);
@@ -749,7 +749,7 @@ static void starts(void **state)
 
 static void faults(void **state)
 {
-    struct run *r = *state;
+    struct recording *r = *state;
     struct trace_event e = event(r, 1, TRACE_FAULT, 0);
     e.fields = 3;
     e.field_bytes[0] = text("cut");

@@ -38,9 +38,9 @@ static void stage_open(struct stage *s, const char *name)
     snprintf(path, sizeof path, "%s/traces/%s.drd", DRD_SOURCE_DIR, name);
     copy(path, "x.drd");
     judged_open(&s->run, "x.drd", STORE_WRITE);
-    assert_true(protocol_index(s->run.store, NULL, NULL, &e));
-    s->subject = (struct prove_subject){.store = s->run.store, .process = s->run.process, .processes = s->run.processes,
-                                        .begin = store_processes_begin(s->run.process, s->run.processes),
+    assert_true(protocol_index(s->run.run->store, NULL, NULL, &e));
+    s->subject = (struct prove_subject){.run = s->run.run,
+                                        .begin = store_processes_begin(s->run.run->process, s->run.run->processes),
                                         .end = s->run.conclusion.end, .verdict = &s->run.conclusion.verdict};
     s->changes = prove_changes(&s->subject, s->change);
 }
@@ -63,7 +63,7 @@ static void check_all(const struct stage *s)
     for (size_t i = 0; i < s->changes; i++) {
         const struct prove_change *one = &s->change[i];
         struct drd_error e = {0};
-        struct stream *st = stream_open(s->run.store, one->step.process, &e);
+        struct stream *st = stream_open(s->run.run->store, one->step.process, &e);
         assert_non_null(st);
         assert_int_equal(stream_seek(st, one->step.event, &e), 1);
         stream_close(st);
@@ -117,10 +117,10 @@ static void what_they_read_is_made_alike(void **state)
     assert_string_equal(one->text, "all read the time of day that was read at n1@353");
     assert_true(strstr(one->option, "--clock n3@232=") == one->option && strstr(one->option, " --clock n2@251="));
     uint32_t n1 = 0;
-    for (size_t i = 0; i < s.run.processes; i++)
-        if (!strcmp(s.run.process[i].node, "n1"))
-            n1 = s.run.process[i].number;
-    struct stream *st = stream_open(s.run.store, n1, &e);
+    for (size_t i = 0; i < s.run.run->processes; i++)
+        if (!strcmp(s.run.run->process[i].node, "n1"))
+            n1 = s.run.run->process[i].number;
+    struct stream *st = stream_open(s.run.run->store, n1, &e);
     assert_true(st && stream_seek(st, 353, &e) == 1 && stream_next(st, &event, &e) == 1);
     assert_true(event.code == TRACE_CLOCK && event.field[0] == CLOCK_REALTIME);
     assert_int_equal(one->step.value, event.field[1] * 1000000000 + event.field[2]);

@@ -153,20 +153,20 @@ static void what_is_kept_is_given(void **state)
     kept_write(stack); /* again: in the place of the first */
     free(stack);
     assert_int_not_equal(sqlite3_exec(store_database(s), "DELETE FROM frame", NULL, NULL, NULL), SQLITE_OK); /* still for reading */
-    assert_true(replay_frames(s, process, count, process[0].number, 2, frame, FRAMES_MAX, &found, note, &e));
+    assert_true(replay_frames(run_of(s, &e), process[0].number, 2, frame, FRAMES_MAX, &found, note, &e));
     assert_int_equal(found, 2);
     assert_string_equal(frame[0].function, "commit");
     assert_string_equal(frame[0].file, "a/raft.c");
     assert_int_equal(frame[0].line, 7);
     assert_true(frame[1].offset == UINT64_MAX);
     assert_string_equal(note, "install n-dbgsym");
-    assert_true(replay_frames(s, process, count, process[0].number, 2, frame, 1, &found, note, &e));
+    assert_true(replay_frames(run_of(s, &e), process[0].number, 2, frame, 1, &found, note, &e));
     assert_int_equal(found, 1);
     /* of another event nothing is kept, and the program is not there */
-    assert_true(replay_frames(s, process, count, process[0].number, 1, frame, FRAMES_MAX, &found, note, &e) || e.exit_code);
+    assert_true(replay_frames(run_of(s, &e), process[0].number, 1, frame, FRAMES_MAX, &found, note, &e) || e.exit_code);
     assert_int_equal(found, 0);
-    assert_false(replay_frames(s, process, count, process[0].number, 3, frame, FRAMES_MAX, &found, note, &e));
-    assert_false(replay_frames(s, process, count, 77, 0, frame, FRAMES_MAX, &found, note, &e));
+    assert_false(replay_frames(run_of(s, &e), process[0].number, 3, frame, FRAMES_MAX, &found, note, &e));
+    assert_false(replay_frames(run_of(s, &e), 77, 0, frame, FRAMES_MAX, &found, note, &e));
     store_close(s);
 }
 
@@ -227,7 +227,7 @@ static void hostile_tables(void **state)
         change(path, made[i]);
         s = store_open(path, STORE_READ, &e);
         assert_true(store_processes(s, &process, &count, &e));
-        replay_frames(s, process, count, process[0].number, 2, frame, FRAMES_MAX, &found, note, &e);
+        replay_frames(run_of(s, &e), process[0].number, 2, frame, FRAMES_MAX, &found, note, &e);
         assert_int_equal(found, i == 1 ? FRAMES_MAX : 0);
         store_close(s);
     }

@@ -124,7 +124,7 @@ static struct outcome replay_two(const char *first, const char *second, const bo
     assert_true(store_processes_load(s, &process, &count, &out.error));
     struct replay_options options = base;
     options.wanted = wanted;
-    struct replay *r = replay_create(s, process, count, &options, &out.error);
+    struct replay *r = replay_create(&(struct run){s, process, count}, &options, &out.error);
     assert_non_null(r);
     out.ok = replay_run(r, &out.error);
     for (size_t i = 0; i < count; i++) {
