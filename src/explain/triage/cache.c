@@ -12,43 +12,7 @@
 #define OF_OTHERS                                                                                                      \
     "brief" /* Other commands judge without aliases, or with shortcuts, so only drd ls uses this result. */
 
-static void terminate(struct triage_result *r)
-{
-#define END(member) r->member[sizeof r->member - 1] = '\0'
-    END(fingerprint);
-    END(fingerprint_text);
-    END(raft_seen.open);
-    END(raft_seen.guessed);
-    END(raft_seen.test);
-    END(raft_seen.problem);
-    END(title);
-    END(story);
-    END(cause);
-    END(shown.story);
-    END(shown.cause);
-    END(shown.event);
-    END(reference);
-    END(location);
-    END(proof);
-    END(node);
-    END(event);
-    END(rule_event);
-    END(second);
-    END(symptom);
-    END(before);
-    END(aliases);
-    END(weak_aliases);
-    END(other_warnings);
-    END(test);
-    END(place);
-    END(also);
-    END(note);
-    END(started);
-    END(command);
-    END(commit);
-#undef END
-}
-
+/* The entry has a checksum, and this very build has written it. */
 static size_t results_get(const struct result_key *key, const char *question, struct triage_result *out, size_t room)
 {
     struct buffer entry;
@@ -57,11 +21,6 @@ static size_t results_get(const struct result_key *key, const char *question, st
     const size_t count = MIN(entry.length / sizeof *out, room);
     memcpy(out, entry.data, count * sizeof *out);
     free(entry.data);
-    for (size_t i = 0; i < count; i++) {
-        if ((unsigned)out[i].kind >= TRIAGE_KINDS)
-            return 0;
-        terminate(&out[i]);
-    }
     return count;
 }
 

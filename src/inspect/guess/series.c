@@ -14,6 +14,7 @@
 #include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/basis.h"
+#include "util/io_error.h"
 #include "util/map.h"
 #include "util/temporary.h"
 #include "util/text.h"
@@ -33,6 +34,7 @@ struct record {
     unsigned runs, lessons, failures;
     size_t learned_from; /* runs; 0: there is no guess */
     bool lacks_raft;
+    bool is_incomplete; /* the basis of the latest failure */
     bool is_reviewed[ACCUSATIONS];
     struct drd_error why;
 };
@@ -90,7 +92,7 @@ static void command_close(struct command *c)
     basis_end(&c->basis);
     if (c->fd < 0)
         return;
-    if (!basis_is_complete(c->basis) || pwrite(c->fd, &c->record, sizeof c->record, 0) != sizeof c->record)
+    if (io_error_is_pending() || pwrite(c->fd, &c->record, sizeof c->record, 0) != sizeof c->record)
         unlink(path_of(c, "record", 0, path));
     flock(c->fd, LOCK_UN); /* A replay that is still ending may have the descriptor too. */
     close(c->fd);
@@ -151,8 +153,9 @@ static struct series_guess guess_make(struct command *c, const struct probe_requ
 
     char path[FILE_PATH];
     char *aids = basis_aids_text(c->basis);
-    if (g.text && c->fd >= 0 && textfile_write(path_of(c, "aids", 0, path), aids) &&
-        textfile_write(path_of(c, "probes", 0, path), g.text))
+    const bool is_shared =
+        c->fd >= 0 && basis_is_complete(c->basis) && textfile_write(path_of(c, "aids", 0, path), aids);
+    if (is_shared && g.text && textfile_write(path_of(c, "probes", 0, path), g.text))
         c->record.learned_from = g.runs;
     free(aids);
     return g;
@@ -162,7 +165,8 @@ static struct series_guess guess_borrow(const struct command *c)
 {
     char path[FILE_PATH];
     char *text = c->record.learned_from ? textfile_read(path_of(c, "probes", 0, path), DRD_EXIT_CANNOT, NULL) : NULL;
-    char *aids = text ? textfile_read(path_of(c, "aids", 0, path), DRD_EXIT_CANNOT, NULL) : NULL;
+    const bool has_tried = text || c->record.failures;
+    char *aids = has_tried ? textfile_read(path_of(c, "aids", 0, path), DRD_EXIT_CANNOT, NULL) : NULL;
     basis_aids_adopt(aids ?: "");
     free(aids);
     return (struct series_guess){text, c->record.learned_from, .is_borrowed = true};
@@ -189,9 +193,10 @@ static struct series_guess first_guess_make(struct command *c, const struct prob
 {
     char name[RAFT_NODE_NAME];
     struct record *known = &c->record;
-    known->lacks_raft = known->lacks_raft || (!known->failures && !probe_guess_struct(r, name, sizeof name));
-    if (known->lacks_raft)
+    if (known->lacks_raft || (!known->failures && !probe_guess_struct(r, name, sizeof name))) {
+        known->lacks_raft |= basis_is_complete(c->basis);
         return (struct series_guess){0};
+    }
 
     struct series_guess g = {0};
     if (known->failures < FAILURES_MOST) {
@@ -199,7 +204,10 @@ static struct series_guess first_guess_make(struct command *c, const struct prob
         const bool may_be_short = has_passed && !slow_is_chosen(getenv(SLOW_VARIABLE), "guess");
         g = guess_make(c, r, may_be_short, &known->why);
         known->failures += !g.text;
+        known->is_incomplete = !basis_is_complete(c->basis);
     }
+    if (known->is_incomplete)
+        basis_lack();
     if (!g.text)
         *e = known->why;
     return g;

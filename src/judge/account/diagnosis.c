@@ -4,6 +4,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 
+#include "store/derived.h"
 #include "util/alloc.h"
 #include "util/json_read.h"
 #include "util/text.h"
@@ -330,14 +331,9 @@ void diagnosis_json(const struct diagnosis *d, struct json_writer *j)
 
 bool diagnosis_store(struct store *s, const struct diagnosis *d, struct drd_error *e)
 {
-    char *text = NULL;
-    size_t size;
-    struct json_writer j;
-    FILE *out = xopen_memstream(&text, &size);
-    jw_init(&j, out);
-    diagnosis_json(d, &j);
-    fclose(out);
-
+    struct derived_json json;
+    diagnosis_json(d, derived_json_begin(&json, ""));
+    char *text = derived_json_end(&json);
     const bool is_stored = store_fact_set(s, DIAGNOSIS_FACT, text, e);
     free(text);
     return is_stored;
