@@ -89,8 +89,9 @@ explain_twice() {
 # A run from CI lacks its program and its source. Its answer is made again when each of them appears.
 cd ../ci
 mv ../project/raft.test "$XDG_CACHE_HOME/drd/files" ..
-explain_twice 2
+expect 2 "$drd" explain copy.drd
 says 'It read no Raft in this run'
+! grep -rq 'drd [a-z]* copy.drd' "$XDG_CACHE_HOME/drd/triage" || wrong "an answer without the program is cached"
 mv ../files "$XDG_CACHE_HOME/drd"
 chmod a-w copy.drd
 explain_twice 1
