@@ -126,9 +126,9 @@ void finding_logs(struct logs_table *t, const struct verdict *v, size_t before, 
     size_t *order = logs_node_order(v->model);
     for (const size_t *node = order; node < order + v->model->nodes; node++) {
         const bool is_member = v->model->node[*node].cluster == f->cluster && verdict_member(v, *node);
-        if (!is_member || *node >= f->grid_columns)
+        if (!is_member || *node >= f->grid_end)
             continue;
-        const struct raft_cell *cell = &f->grid[*node * RAFT_GRID_ROWS];
+        const struct raft_cell *cell = &f->grid[(*node - f->grid_node) * RAFT_GRID_ROWS];
         struct logs_column log = {.is_stopped = was_stopped(v, *node), .is_earlier = cell[marked].is_earlier};
         if (cell[marked].is_later)
             *t->moment = '\0';

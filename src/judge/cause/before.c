@@ -29,6 +29,7 @@ struct before {
     struct event_clock *event;
     size_t events;
     bool *sends; /* by node: one of its messages was seen */
+    size_t *column; /* by node: its place in a clock. All nodes without a break that is asked about share 0. */
 };
 
 static uint64_t event_key(uint32_t process, uint64_t sequence)
@@ -83,7 +84,8 @@ static void step(void *context, const struct raft_fact *f)
     int node = raft_model_node(b->model, f);
     if (node < 0)
         return;
-    uint64_t *clock = clocks_tick(&b->clocks, (size_t)node);
+    uint64_t *clock = clocks_of(&b->clocks, (size_t)node);
+    clock[b->column[node]]++;
     if (f->kind == RAFT_FACT_SENT || f->kind == RAFT_FACT_RECEIVED)
         message_passes(b, f, clock);
     b->sends[node] |= f->kind == RAFT_FACT_SENT;
@@ -158,7 +160,13 @@ static void line_free(void *context, struct flow_connection *c, void *user)
 static void before_init(struct before *b, const struct raft_model *m, const struct raft_finding *f)
 {
     *b = (struct before){.model = m};
-    clocks_init(&b->clocks, m->nodes + m->processes, m->nodes);
+    size_t columns = 1;
+    b->column = xcalloc(m->nodes, sizeof *b->column);
+    for (size_t i = 0; i < m->breaks; i++) {
+        if (m->rule_break[i].cluster == f->cluster && !b->column[m->rule_break[i].at.node])
+            b->column[m->rule_break[i].at.node] = columns++;
+    }
+    clocks_init(&b->clocks, m->nodes + m->processes, columns);
     b->sends = xcalloc(m->nodes, sizeof *b->sends);
     b->event = xcalloc(m->breaks + RAFT_SIDES * RAFT_SIDE_WITNESSES, sizeof *b->event);
     for (size_t i = 0; i < m->breaks; i++)
@@ -178,6 +186,7 @@ static void before_fini(struct before *b)
     clocks_fini(&b->clocks);
     free(b->event);
     free(b->sends);
+    free(b->column);
 }
 
 /* Nodes in one process can talk through memory, where no message is seen. */
@@ -190,10 +199,11 @@ static bool may_reach_unseen(const struct before *b, const struct event_clock *c
 static bool is_traced(const struct before *b, const struct raft_witness *at, const struct raft_finding *f)
 {
     const struct event_clock *cause = before_find(b, at);
+    const size_t column = cause ? b->column[cause->node] : 0;
     for (size_t i = 0; i < f->sides; i++) {
         for (size_t w = 0; w < f->side[i].witnesses; w++) {
             const struct event_clock *effect = before_find(b, &f->side[i].witness[w]);
-            if (!cause || !effect || effect->clock[cause->node] >= cause->clock[cause->node] ||
+            if (!cause || !effect || effect->clock[column] >= cause->clock[column] ||
                 may_reach_unseen(b, cause, effect))
                 return true;
         }
@@ -205,7 +215,7 @@ static bool is_traced(const struct before *b, const struct raft_witness *at, con
 static bool talks_unseen(const struct before *b, size_t node)
 {
     for (size_t i = 0; i < b->model->nodes; i++) {
-        if (i != node && clocks_of(&b->clocks, i)[node])
+        if (i != node && clocks_of(&b->clocks, i)[b->column[node]])
             return false;
     }
     return !raft_model_uses_messages(b->model) || b->model->relays.count;
@@ -219,6 +229,8 @@ bool cause_order(struct store *s, const struct raft_model *m, const struct raft_
     const struct walk_listener listener = {.context = &b, .fact = step, .bytes = bytes_pass, .message = message_read, .freed = line_free};
     bool good = protocol_walk_all(s, &listener, e);
     for (size_t i = 0; good && i < m->breaks; i++) {
+        if (m->rule_break[i].cluster != f->cluster) /* It cannot be the cause. */
+            continue;
         traced[i] = is_traced(&b, &m->rule_break[i].at, f);
         precedes[i] = traced[i] || talks_unseen(&b, m->rule_break[i].at.node);
     }

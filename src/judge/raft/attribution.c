@@ -32,7 +32,7 @@ static size_t votes_for(const struct raft_term *t, const char *id)
  * majority, and nobody sees it. */
 static bool began_alone(const struct raft_model *m, const struct raft_node *n)
 {
-    for (size_t i = 0; i < m->nodes; i++) {
+    for (size_t i = m->cluster[n->cluster].first_node; i < m->cluster[n->cluster].end_node; i++) {
         const struct raft_book *b = &m->node[i].book;
         if (m->node[i].cluster == n->cluster && b->configurations && members_voters(b->members[0].text) == 1 &&
             members_has(b->members[0].text, n->id))
@@ -46,7 +46,7 @@ static bool are_elected(const struct raft_model *m, size_t cluster)
 {
     const struct raft_cluster *c = &m->cluster[cluster];
     size_t leaders = 0, nodes = 0;
-    for (size_t i = 0; i < m->nodes; i++)
+    for (size_t i = c->first_node; i < c->end_node; i++)
         nodes += m->node[i].speaks && m->node[i].cluster == cluster;
     for (size_t t = 0; t < c->terms; t++) {
         const struct raft_term *term = &c->term[t];

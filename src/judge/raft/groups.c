@@ -7,18 +7,30 @@
 #include "protocol/probed.h"
 #include "raft/model.h"
 #include "util/alloc.h"
+#include "util/map_index.h"
 #include "util/text.h"
 
 #define SPEAKERS_MOST UINT16_MAX /* as many as the model has nodes */
 
-/* A `self` of NULL matches any speaker of the process. */
+/* A `self` of NULL stands for the latest speaker of the process. */
+static uint64_t speaker_key(uint32_t process, const char *self)
+{
+    return self ? map_pair_key(process, map_text_key(self)) : process;
+}
+
 static struct raft_speaker *speaker_find(const struct raft_groups *g, uint32_t process, const char *self)
 {
-    for (size_t i = g->speakers; i-- > 0;) {
-        if (g->speaker[i].process == process && (!self || text_is(g->speaker[i].self, self)))
-            return &g->speaker[i];
-    }
-    return NULL;
+    const size_t i = map_get_index(&g->speaker_index, speaker_key(process, self));
+    return i == MAP_NO_INDEX ? NULL : &g->speaker[i];
+}
+
+static struct raft_speaker *speaker_add(struct raft_groups *g, const struct raft_speaker *made)
+{
+    map_put_index(&g->speaker_index, speaker_key(made->process, made->self), g->speakers);
+    map_put_index(&g->speaker_index, speaker_key(made->process, NULL), g->speakers);
+    struct raft_speaker *s = ARRAY_ADD(g->speaker, g->speakers);
+    *s = *made;
+    return s;
 }
 
 bool raft_groups_has(const struct raft_groups *g, uint32_t process)
@@ -37,19 +49,31 @@ static struct raft_speaker *speaker_make(struct raft_groups *g, uint32_t process
     text_copy(self, made.self, sizeof made.self);
     if (sibling) /* A message may be addressed to an id that the process does not have. */
         memcpy(made.cluster_id, sibling->cluster_id, sizeof made.cluster_id);
-    s = ARRAY_ADD(g->speaker, g->speakers);
-    *s = made;
-    return s;
+    return speaker_add(g, &made);
 }
 
 uint32_t raft_groups_of(const struct raft_groups *g, uint32_t process, const char *self)
 {
+    if (*self) {
+        const struct raft_speaker *s = speaker_find(g, process, self);
+        return s ? s->group : 0;
+    }
     for (size_t i = 0; i < g->speakers; i++) {
-        const struct raft_speaker *s = &g->speaker[i];
-        if (s->process == process && s->group && (!*self || !strcmp(s->self, self)))
-            return s->group;
+        if (g->speaker[i].process == process && g->speaker[i].group)
+            return g->speaker[i].group;
     }
     return 0;
+}
+
+static uint64_t placement_key(uint32_t process, uint32_t named_group, const char *self)
+{
+    return map_pair_key(speaker_key(process, self), named_group);
+}
+
+uint32_t raft_groups_part(const struct raft_groups *g, uint32_t process, uint32_t named_group, const char *self)
+{
+    const size_t i = map_get_index(&g->placement_index, placement_key(process, named_group, self));
+    return i == MAP_NO_INDEX ? 0 : g->placement[i].part;
 }
 
 static void groups_unite(struct raft_groups *g, uint32_t one, uint32_t other)
@@ -333,8 +357,7 @@ void raft_groups_copy(struct raft_groups *to, const struct raft_groups *from)
 {
     *to = (struct raft_groups){0};
     for (size_t i = 0; i < from->speakers; i++) {
-        struct raft_speaker *s = ARRAY_ADD(to->speaker, to->speakers);
-        *s = from->speaker[i];
+        struct raft_speaker *s = speaker_add(to, &from->speaker[i]);
         s->name = NULL;
         s->members = NULL;
     }
@@ -342,8 +365,11 @@ void raft_groups_copy(struct raft_groups *to, const struct raft_groups *from)
         *ARRAY_ADD(to->stranger, to->strangers) = from->stranger[i];
     for (size_t i = 0; i < from->lives; i++)
         *ARRAY_ADD(to->life, to->lives) = from->life[i];
-    for (size_t i = 0; i < from->placements; i++)
-        *ARRAY_ADD(to->placement, to->placements) = from->placement[i];
+    for (size_t i = 0; i < from->placements; i++) {
+        const struct raft_placement *p = &from->placement[i];
+        map_put_index(&to->placement_index, placement_key(p->process, p->named_group, p->self), i);
+        *ARRAY_ADD(to->placement, to->placements) = *p;
+    }
 }
 
 void raft_groups_keep_only_lives(struct raft_groups *g)
@@ -354,6 +380,8 @@ void raft_groups_keep_only_lives(struct raft_groups *g)
     free(g->sender);
     free(g->stranger);
     free(g->placement);
+    map_fini(&g->speaker_index);
+    map_fini(&g->placement_index);
     *g = (struct raft_groups){.life = g->life, .lives = g->lives};
 }
 

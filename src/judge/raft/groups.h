@@ -8,6 +8,7 @@
 #define DRD_RAFT_GROUPS_H
 
 #include "protocol/protocol.h"
+#include "util/map.h"
 
 #define RAFT_UNDERWAY 4096 /* messages whose senders are remembered: a power of two */
 
@@ -44,6 +45,7 @@ struct raft_placement {
 struct raft_groups {
     struct raft_speaker *speaker;
     size_t speakers;
+    struct map speaker_index;
     struct raft_sender {
         uint64_t message;
         size_t speaker;
@@ -57,6 +59,7 @@ struct raft_groups {
     size_t lives;
     struct raft_placement *placement;
     size_t placements;
+    struct map placement_index; /* only in a copy, which no longer changes */
 };
 
 struct raft_model;
@@ -67,6 +70,8 @@ void raft_groups_see(struct raft_groups *g, const struct raft_fact *fact);
 bool raft_groups_apart(struct raft_groups *g, const struct raft_shared *shared, const struct raft_model *m);
 /* Returns 0 for a process that belongs to no group. */
 uint32_t raft_groups_of(const struct raft_groups *g, uint32_t process, const char *self);
+/* The `part` of that node's placement; 0 if it has none. `g` must be a copy. */
+uint32_t raft_groups_part(const struct raft_groups *g, uint32_t process, uint32_t named_group, const char *self);
 bool raft_groups_has(const struct raft_groups *g, uint32_t process); /* whether it showed anything of Raft */
 /* Whether the fact is the arrival of a message from another cluster, which the receiver's transport rejects. */
 bool raft_groups_is_foreign(const struct raft_groups *g, const struct raft_fact *fact);

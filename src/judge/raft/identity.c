@@ -7,9 +7,18 @@
 
 #include "protocol/probed.h"
 #include "protocol/source_join.h"
+#include "util/map_index.h"
 #include "util/text.h"
 
+#define ANY_GROUP UINT64_MAX
+
 /* ---- the node of a fact ---- */
+
+void range_include(size_t *first, size_t *end, size_t index)
+{
+    *first = *end ? MIN(*first, index) : index;
+    *end = MAX(*end, index + 1);
+}
 
 bool fact_is_incident(const struct raft_fact *fact)
 {
@@ -27,15 +36,33 @@ static bool says_little(const struct raft_fact *fact)
            type == RAFT_CLIENT_RESULT || (fact->kind == RAFT_FACT_SENT && type == RAFT_TIMEOUT_NOW);
 }
 
+static uint64_t process_key(uint32_t number, uint32_t named_group, const char *self)
+{
+    const uint64_t numbers = (uint64_t)named_group << 32 | number;
+    return *self ? map_pair_key(numbers, map_text_key(self)) : numbers;
+}
+
+struct raft_process *raft_process_find(const struct raft_model *m, uint32_t number, uint32_t named_group,
+                                       const char *self)
+{
+    const size_t i = map_get_index(&m->process_index, process_key(number, named_group, self));
+    return i == MAP_NO_INDEX ? NULL : &m->process[i];
+}
+
+struct raft_process *raft_process_add(struct raft_model *m, struct raft_process process)
+{
+    struct raft_process *p = model_element_add(m, (void **)&m->process, &m->processes, sizeof *p);
+    if (!p)
+        return NULL;
+    *p = process;
+    map_put_index(&m->process_index, process_key(p->number, p->named_group, p->self), m->processes - 1);
+    return p;
+}
+
 static struct raft_process *member_find(const struct raft_model *m, const struct raft_fact *fact)
 {
     const char *self = raft_shared_is(&m->shared, fact->process) ? fact->self : "";
-    for (size_t i = m->processes; i-- > 0;) { /* A process may have run thousands of clusters before this one. */
-        struct raft_process *p = &m->process[i];
-        if (p->number == fact->process && p->named_group == fact->group && !strcmp(p->self, self))
-            return p;
-    }
-    return NULL;
+    return raft_process_find(m, fact->process, fact->group, self);
 }
 
 /* One of the nodes in a process, or its part in one Raft group, as if it were a process of its own. NULL: the fact does
@@ -63,10 +90,7 @@ static struct raft_process *member_of(struct raft_model *m, const struct raft_pr
         memcpy(own.self, fact->self, sizeof own.self);
         snprintf(own.name, sizeof own.name, "%.30s/%.30s", whole->name, fact->self);
     }
-    p = model_element_add(m, (void **)&m->process, &m->processes, sizeof *p);
-    if (p)
-        *p = own;
-    return p;
+    return raft_process_add(m, own);
 }
 
 int raft_model_node(const struct raft_model *m, const struct raft_fact *fact)
@@ -79,7 +103,7 @@ int raft_model_node(const struct raft_model *m, const struct raft_fact *fact)
  * as in a script that tests one cluster after the other. */
 static bool cluster_ended(struct raft_model *m, size_t cluster, const struct raft_process *p)
 {
-    for (size_t i = 0; i < m->processes; i++) {
+    for (size_t i = m->cluster[cluster].first_process; i < m->cluster[cluster].end_process; i++) {
         const struct raft_process *other = &m->process[i];
         if (other->node < 0 || m->node[other->node].cluster != cluster)
             continue;
@@ -96,25 +120,24 @@ static const char *protocol_of(const struct raft_fact *fact)
     return is_any ? NULL : fact->protocol;
 }
 
-static uint32_t part_of(const struct raft_groups *g, const struct raft_process *p)
+/* A cluster that was divided from another is known by its part alone. */
+static uint64_t cluster_key(uint32_t part, uint32_t group, uint32_t named_group)
 {
-    for (size_t i = 0; i < g->placements; i++) {
-        const struct raft_placement *placed = &g->placement[i];
-        if (placed->process == p->number && placed->named_group == p->named_group && text_is(placed->self, p->self))
-            return placed->part;
-    }
-    return 0;
+    return part ?: map_pair_key(group, named_group);
 }
 
 /* The cluster that a new node belongs to: one that lives, and speaks its protocol. The count of clusters: none does. */
-static size_t cluster_find(struct raft_model *m, const struct raft_process *p, const char *protocol, uint32_t group)
+static size_t cluster_find(struct raft_model *m, const struct raft_process *p, const char *protocol, uint32_t group,
+                           uint32_t part)
 {
-    const uint32_t part = part_of(&m->groups, p);
-    for (size_t i = m->clusters; i-- > 0;) {
-        if (m->cluster[i].part != part)
+    const size_t latest = map_get_index(&m->cluster_index, cluster_key(part, group, p->named_group));
+    if (latest == MAP_NO_INDEX)
+        return m->clusters;
+    if (part)
+        return latest;
+    for (size_t i = latest + 1; i-- > 0;) {
+        if (m->cluster[i].part)
             continue;
-        if (part)
-            return i;
         const char *spoken = m->cluster[i].protocol;
         bool speaks = !spoken || !protocol || !strcmp(spoken, protocol);
         bool is_its_group = m->cluster[i].group == group && m->cluster[i].named_group == p->named_group;
@@ -124,10 +147,17 @@ static size_t cluster_find(struct raft_model *m, const struct raft_process *p, c
     return m->clusters;
 }
 
+static uint64_t node_key(const char *name, uint32_t named_group, uint64_t group)
+{
+    return map_pair_key(map_pair_key(map_text_key(name), named_group), group);
+}
+
 static bool node_init(struct raft_model *m, struct raft_node *n, const struct raft_process *p, const char *protocol)
 {
     uint32_t group = raft_groups_of(&m->groups, p->number, p->self);
-    n->cluster = cluster_find(m, p, protocol, group);
+    const uint32_t part = raft_groups_part(&m->groups, p->number, p->named_group, p->self);
+    const size_t node = (size_t)(n - m->node);
+    n->cluster = cluster_find(m, p, protocol, group, part);
     if (n->cluster == m->clusters) {
         struct raft_cluster *c = model_element_add(m, (void **)&m->cluster, &m->clusters, sizeof *c);
         if (!c)
@@ -136,12 +166,16 @@ static bool node_init(struct raft_model *m, struct raft_node *n, const struct ra
         settled_init(&c->settled);
         c->group = group;
         c->named_group = p->named_group;
-        c->part = part_of(&m->groups, p);
-        c->first_node = (size_t)(n - m->node);
+        c->part = part;
+        map_put_index(&m->cluster_index, cluster_key(part, group, p->named_group), n->cluster);
     }
-    m->cluster[n->cluster].end_node = (size_t)(n - m->node) + 1;
+
+    struct raft_cluster *c = &m->cluster[n->cluster];
+    range_include(&c->first_node, &c->end_node, node);
+    map_put_index(&m->node_index, node_key(p->name, c->named_group, c->group), node);
+    map_put_index(&m->node_index, node_key(p->name, c->named_group, ANY_GROUP), node);
     if (protocol)
-        m->cluster[n->cluster].protocol = protocol;
+        c->protocol = protocol;
     n->complete = true;
     memcpy(n->name, p->name, sizeof n->name);
     pages_init(&n->log, sizeof(struct raft_slot));
@@ -152,16 +186,10 @@ static bool node_init(struct raft_model *m, struct raft_node *n, const struct ra
 /* Clusters may reuse a name. A process that shows nothing of Raft belongs to the latest node of its name. */
 static int node_named(const struct raft_model *m, const struct raft_process *p)
 {
-    bool has_group = raft_groups_has(&m->groups, p->number);
-    uint32_t group = raft_groups_of(&m->groups, p->number, p->self);
-    for (size_t i = m->nodes; i-- > 0;) {
-        const struct raft_node *n = &m->node[i];
-        const struct raft_cluster *c = &m->cluster[n->cluster];
-        bool is_its_cluster = c->named_group == p->named_group && (!has_group || c->group == group);
-        if (is_its_cluster && strcmp(n->name, p->name) == 0)
-            return (int)i;
-    }
-    return -1;
+    const bool has_group = raft_groups_has(&m->groups, p->number);
+    const uint64_t group = has_group ? raft_groups_of(&m->groups, p->number, p->self) : ANY_GROUP;
+    const size_t i = map_get_index(&m->node_index, node_key(p->name, p->named_group, group));
+    return i == MAP_NO_INDEX ? -1 : (int)i;
 }
 
 /* A test may start a process for each life of a server, and each has another name. Probes say which node it is. */
@@ -241,6 +269,8 @@ struct raft_process *raft_identity_find(struct raft_model *m, struct raft_proces
     if (p->node < 0)
         return NULL;
     m->node[p->node].complete &= p->complete;
+    struct raft_cluster *c = &m->cluster[m->node[p->node].cluster];
+    range_include(&c->first_process, &c->end_process, (size_t)(p - m->process));
 
     /* A later start of a node counts as its restart, but a server that forks has not restarted. */
     const bool is_fork = fact->kind == RAFT_FACT_START && is_of_process && p->forked_from;
@@ -344,7 +374,8 @@ static bool has_ended_before(const struct raft_model *m, size_t earlier, size_t 
 {
     uint64_t end = 0;
     uint64_t start = UINT64_MAX;
-    for (const struct raft_process *p = m->process; p < m->process + m->processes; p++) {
+    const struct raft_cluster *c = &m->cluster[m->node[later].cluster];
+    for (const struct raft_process *p = m->process + c->first_process; p < m->process + c->end_process; p++) {
         if (p->node == (int)earlier)
             end = MAX(end, p->end ?: UINT64_MAX);
         if (p->node == (int)later)

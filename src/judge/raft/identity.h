@@ -11,7 +11,13 @@
 
 #include "raft/parts.h"
 
-bool fact_is_incident(const struct raft_fact *fact); /* It comes from outside the node. */
+bool fact_is_incident(const struct raft_fact *fact);          /* It comes from outside the node. */
+void range_include(size_t *first, size_t *end, size_t index); /* for the ranges of struct raft_cluster */
+
+/* A whole process has the group 0, and an empty `self`. Both return NULL if there is none, or no room. */
+struct raft_process *raft_process_find(const struct raft_model *m, uint32_t number, uint32_t named_group,
+                                       const char *self);
+struct raft_process *raft_process_add(struct raft_model *m, struct raft_process process);
 
 /* The process, or the part of `whole`, that has the node of the fact. A new node is added. NULL: the fact has no node.
  */

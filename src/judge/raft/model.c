@@ -65,6 +65,9 @@ void raft_model_destroy(struct raft_model *m)
     free(m->process);
     free(m->node);
     free(m->cluster);
+    map_fini(&m->process_index);
+    map_fini(&m->node_index);
+    map_fini(&m->cluster_index);
     short_names_fini(&m->short_names);
     raft_shared_fini(&m->shared);
     raft_groups_fini(&m->groups);
@@ -90,11 +93,7 @@ void *model_element_add(struct raft_model *m, void **array, size_t *count, size_
 
 static struct raft_process *process_find(struct raft_model *m, uint32_t number)
 {
-    for (size_t i = 0; i < m->processes; i++) { /* Whole processes precede their members. */
-        if (m->process[i].number == number && !*m->process[i].self && !m->process[i].named_group)
-            return &m->process[i];
-    }
-    return NULL;
+    return raft_process_find(m, number, 0, "");
 }
 
 void raft_model_process(struct raft_model *m, uint32_t number, const char *node, uint32_t incarnation, uint64_t start,
@@ -102,7 +101,7 @@ void raft_model_process(struct raft_model *m, uint32_t number, const char *node,
 {
     struct raft_process *p = process_find(m, number);
     if (!p)
-        p = model_element_add(m, (void **)&m->process, &m->processes, sizeof *p);
+        p = raft_process_add(m, (struct raft_process){.number = number});
     if (!p)
         return;
     *p = (struct raft_process){.number = number, .incarnation = incarnation, .start = start, .end = end,
@@ -495,6 +494,10 @@ static void incident_add(struct raft_model *m, const struct raft_fact *fact, con
     struct raft_incident *i = model_element_add(m, (void **)&m->incident, &m->incidents, sizeof *i);
     if (!i)
         return;
+    if (at->node != UINT16_MAX) {
+        struct raft_cluster *c = &m->cluster[m->node[at->node].cluster];
+        range_include(&c->first_incident, &c->end_incident, m->incidents - 1);
+    }
     i->at = *at;
     i->time = fact->time;
     i->kind = fact->kind;
@@ -629,7 +632,7 @@ static void heard_resolve(struct raft_cluster *c, struct raft_leader *leader)
 /* Whether all the nodes have told their ids, so that an id that is nobody's is somebody else. */
 static bool ids_known(const struct raft_model *m, size_t cluster)
 {
-    for (size_t i = 0; i < m->nodes; i++) {
+    for (size_t i = m->cluster[cluster].first_node; i < m->cluster[cluster].end_node; i++) {
         if (m->node[i].cluster == cluster && !m->node[i].id[0])
             return false;
     }

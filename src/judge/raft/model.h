@@ -26,6 +26,7 @@
 #include "raft/short_names.h"
 #include "raft/situation.h"
 #include "raft/witness.h"
+#include "util/map.h"
 
 /* One entry that was seen at one index. Two of them at an index differ in term, or in content (which Raft excludes). */
 struct raft_variant {
@@ -186,6 +187,8 @@ struct raft_cluster {
     uint32_t part;             /* as raft_placement has it; 0: the cluster was not divided from another */
     struct raft_dialect stated_dialect; /* by a probe file; its protocol is NULL if there is none */
     size_t first_node, end_node;        /* Its nodes are in this range of the model's, perhaps among others. */
+    size_t first_process, end_process;  /* likewise for the processes of these nodes, */
+    size_t first_incident, end_incident; /* and for their incidents */
     char doubt[256];           /* why it may be more than one group; "" if there is no doubt */
     struct raft_basis basis;        /* of a finished model */
     bool states_roles;              /* A node has stated another role than follower. */
@@ -246,6 +249,7 @@ struct raft_model {
     struct short_names short_names; /* of the finished model */
     struct raft_cluster *cluster;
     size_t clusters;
+    struct map process_index, node_index, cluster_index; /* by the keys of raft/identity.c */
     struct raft_finding *finding;
     size_t findings;
     uint64_t found[16];        /* by property: all, kept in `finding` or not */

@@ -139,36 +139,43 @@ struct raft_cell raft_node_cell(struct raft_node *n, uint64_t index)
     };
 }
 
+static struct raft_cell *grid_rows(const struct raft_finding *f, size_t node)
+{
+    assert(node >= f->grid_node && node < f->grid_end);
+    return &f->grid[(node - f->grid_node) * RAFT_GRID_ROWS];
+}
+
 static void grid_column(struct raft_model *m, struct raft_finding *f, size_t node)
 {
     for (size_t row = 0; row < RAFT_GRID_ROWS; row++)
-        f->grid[node * RAFT_GRID_ROWS + row] = raft_node_cell(&m->node[node], f->grid_first + row);
+        grid_rows(f, node)[row] = raft_node_cell(&m->node[node], f->grid_first + row);
 }
 
 /* Keep what the logs around the place are now: later they may be repaired and show nothing. Nodes that were not known yet
  * get their columns when they come into it. */
 static void grid_take(struct raft_model *m, struct raft_finding *f)
 {
-    if (!f->index || f->grid_columns == m->nodes)
+    const struct raft_cluster *c = &m->cluster[f->cluster];
+    if (!f->index || f->grid_end == c->end_node)
         return;
-    struct raft_cell *grown = xrealloc(f->grid, m->nodes * RAFT_GRID_ROWS * sizeof *grown);
-    size_t first = f->grid_columns;
-    f->grid = grown;
-    f->grid_columns = m->nodes;
+    const size_t first = f->grid_end ?: c->first_node;
+    f->grid = xrealloc(f->grid, (c->end_node - c->first_node) * RAFT_GRID_ROWS * sizeof *f->grid);
+    f->grid_node = c->first_node;
+    f->grid_end = c->end_node;
     f->grid_first = f->index > RAFT_GRID_BEFORE ? f->index - RAFT_GRID_BEFORE : 1;
-    for (size_t i = first; i < m->nodes; i++)
+    for (size_t i = first; i < f->grid_end; i++)
         grid_column(m, f, i);
 }
 
 static struct raft_cell *grid_cell(const struct raft_finding *f, size_t node)
 {
-    return &f->grid[node * RAFT_GRID_ROWS + f->index - f->grid_first];
+    return &grid_rows(f, node)[f->index - f->grid_first];
 }
 
 /* What the nodes that commit later hold is looked at then. */
 static void grid_refresh(struct raft_model *m, struct raft_finding *f, const struct raft_witness *w)
 {
-    if (w->node >= f->grid_columns)
+    if (w->node >= f->grid_end)
         return;
     grid_column(m, f, w->node);
     grid_cell(f, w->node)->is_later = w->order > f->order;
@@ -191,24 +198,24 @@ static bool is_undisputed(struct raft_model *m, const struct raft_finding *f, co
 static void grid_restore(struct raft_model *m, struct raft_finding *f, const struct raft_variant *lost)
 {
     const size_t node = lost->committed.node;
-    if (node >= f->grid_columns)
+    if (node >= f->grid_end)
         return;
     /* An uncommitted copy does not show the conflict. It must suffice if that node's column shows the other commit. */
-    for (size_t i = 0; i < f->grid_columns; i++) {
+    for (size_t i = f->grid_node; i < f->grid_end; i++) {
         if (grid_cell(f, i)->variant == lost && (grid_cell(f, i)->committed || grid_cell(f, node)->committed))
             return;
     }
     const bool is_earlier = grid_cell(f, node)->variant != lost;
 
-    struct raft_cell *column = &f->grid[node * RAFT_GRID_ROWS];
+    struct raft_cell *column = grid_rows(f, node);
     for (size_t row = 0; row < RAFT_GRID_ROWS; row++) {
         if (f->grid_first + row >= f->index || !is_undisputed(m, f, column[row].variant))
             column[row] = (struct raft_cell){0};
     }
     for (const struct raft_finding *other = m->finding; other < m->finding + m->findings; other++) {
-        const bool has_column = other != f && other->index == f->index && node < other->grid_columns;
+        const bool has_column = other != f && other->index == f->index && node >= other->grid_node && node < other->grid_end;
         if (has_column && grid_cell(other, node)->variant == lost)
-            memcpy(column, &other->grid[node * RAFT_GRID_ROWS], RAFT_GRID_ROWS * sizeof *column);
+            memcpy(column, grid_rows(other, node), RAFT_GRID_ROWS * sizeof *column);
     }
     *grid_cell(f, node) = (struct raft_cell){lost, true, .applied = lost->committed.how == RAFT_HOW_APPLIED,
                                              .is_inferred = lost->committed.inferred, .is_earlier = is_earlier};
@@ -221,7 +228,7 @@ static void side_add_holders(struct raft_model *m, struct raft_finding *f, const
 {
     struct raft_side *side = finding_side(f, v, 0, "");
     side_add(side, &v->committed);
-    for (size_t i = 0; i < m->nodes; i++) {
+    for (size_t i = m->cluster[f->cluster].first_node; i < m->cluster[f->cluster].end_node; i++) {
         const struct raft_slot *slot = m->node[i].cluster == f->cluster ? raft_node_slot(&m->node[i], v->index) : NULL;
         if (slot && slot->variant == v)
             side_add(side, &slot->committed);

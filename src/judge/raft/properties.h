@@ -69,8 +69,8 @@ struct raft_finding {
     struct raft_side side[RAFT_SIDES];
     size_t sides;
     uint64_t grid_first;     /* index of the first row; 0: no grid */
-    size_t grid_columns;     /* nodes */
-    struct raft_cell *grid;  /* [column * RAFT_GRID_ROWS + row] */
+    size_t grid_node, grid_end; /* The nodes in this range have columns. */
+    struct raft_cell *grid;  /* [(node - grid_node) * RAFT_GRID_ROWS + row] */
 };
 
 /* What the model tells of. */

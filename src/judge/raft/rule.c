@@ -121,11 +121,8 @@ void *each_at(const struct each *all, size_t node)
 void *each_of(struct step *s, struct each *all, size_t size)
 {
     size_t node = (size_t)(s->node - s->model->node);
-    if (node >= all->count) {
-        all->item = xrealloc(all->item, (node + 1) * sizeof *all->item);
-        memset(all->item + all->count, 0, (node + 1 - all->count) * sizeof *all->item);
-        all->count = node + 1;
-    }
+    while (all->count <= node)
+        *ARRAY_ADD(all->item, all->count) = NULL;
     if (!all->item[node])
         all->item[node] = xcalloc(1, size);
     return all->item[node];

@@ -81,7 +81,7 @@ static bool in_use(const struct settling *g, uint64_t first, uint64_t last)
 {
     const struct raft_model *m = g->model;
     bool used = last > g->limit || entries_kept(m, g->cluster, first, last);
-    for (size_t i = 0; i < m->nodes && !used; i++) {
+    for (size_t i = m->cluster[g->cluster].first_node; i < m->cluster[g->cluster].end_node && !used; i++) {
         const struct raft_node *n = &m->node[i];
         used = n->cluster == g->cluster && (log_holds(n, first, last) || pending_holds(n, first, last));
     }
@@ -125,7 +125,7 @@ static bool page_settles(void *context, uint64_t first, void *cells)
 static uint64_t compacted(const struct raft_model *m, size_t cluster)
 {
     uint64_t lowest = UINT64_MAX;
-    for (size_t i = 0; i < m->nodes; i++) {
+    for (size_t i = m->cluster[cluster].first_node; i < m->cluster[cluster].end_node; i++) {
         const struct raft_node *n = &m->node[i];
         if (n->cluster == cluster && (n->last || n->compacted) && n->compacted < lowest)
             lowest = n->compacted;

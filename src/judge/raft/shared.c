@@ -8,6 +8,7 @@
 #include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
+#include "util/map_index.h"
 #include "util/text.h"
 
 #define MEMBERS_MOST UINT16_MAX /* as many as the model has nodes */
@@ -28,26 +29,33 @@ static void process_add(struct raft_shared *s, uint32_t process)
     *ARRAY_ADD(s->process, s->processes) = process;
 }
 
-static bool is_beside(const struct raft_member *m, const struct raft_fact *fact)
+/* The index has the first member of each key. A `protocol` or an `id` of NULL stands for any. */
+static uint64_t member_key(uint32_t process, uint32_t group, const char *protocol, const char *id)
 {
-    return m->process == fact->process && m->group == fact->group;
+    const size_t longest = sizeof(struct raft_member){}.protocol - 1;
+    const uint64_t part[] = {process, group, protocol ? map_key(protocol, strnlen(protocol, longest)) : 0,
+                             id ? map_text_key(id) : 0};
+    return map_key(part, sizeof part);
+}
+
+static struct raft_member *member_find(const struct raft_shared *s, const struct raft_fact *fact, const char *protocol,
+                                       const char *id)
+{
+    const size_t i = map_get_index(&s->member_index, member_key(fact->process, fact->group, protocol, id));
+    return i == MAP_NO_INDEX ? NULL : &s->member[i];
 }
 
 static void member_add(struct raft_shared *s, const struct raft_fact *fact, const char *id)
 {
-    bool has_other = false;
-    for (size_t i = s->members; i-- > 0;) {
-        const struct raft_member *m = &s->member[i];
-        if (!is_beside(m, fact) || strncmp(m->protocol, fact->protocol, sizeof m->protocol - 1) != 0)
-            continue;
-        if (!strcmp(m->id, id))
-            return;
-        has_other = true;
-    }
-    if (has_other)
+    if (member_find(s, fact, fact->protocol, id))
+        return;
+    if (member_find(s, fact, fact->protocol, NULL))
         process_add(s, fact->process);
     if (s->members == MEMBERS_MOST)
         return;
+    map_add_index(&s->member_index, member_key(fact->process, fact->group, fact->protocol, id), s->members);
+    map_add_index(&s->member_index, member_key(fact->process, fact->group, fact->protocol, NULL), s->members);
+    map_add_index(&s->member_index, member_key(fact->process, fact->group, NULL, id), s->members);
     struct raft_member *m = ARRAY_ADD(s->member, s->members);
     *m = (struct raft_member){.process = fact->process, .group = fact->group};
     snprintf(m->protocol, sizeof m->protocol, "%s", fact->protocol);
@@ -69,12 +77,7 @@ static uint64_t own_term(const struct raft_fact *fact)
 
 static struct raft_member *member_of(struct raft_shared *s, const struct raft_fact *fact)
 {
-    struct raft_member *first = NULL; /* A node may have stated its id in several protocols. */
-    for (size_t i = s->members; i-- > 0 && (!first || s->has_several_protocols);) {
-        if (is_beside(&s->member[i], fact) && text_is(s->member[i].id, fact->self))
-            first = &s->member[i];
-    }
-    return first;
+    return member_find(s, fact, NULL, fact->self); /* A node may have stated its id in several protocols. */
 }
 
 static void term_see(struct raft_shared *s, const struct raft_fact *fact, uint64_t term)
@@ -194,6 +197,7 @@ void raft_shared_copy(struct raft_shared *to, const struct raft_shared *from)
 void raft_shared_fini(struct raft_shared *s)
 {
     free(s->member);
+    map_fini(&s->member_index);
     free(s->process);
     *s = (struct raft_shared){0};
 }

@@ -6,6 +6,7 @@
 #define DRD_RAFT_SHARED_H
 
 #include "protocol/protocol.h"
+#include "util/map.h"
 
 struct raft_member {
     uint32_t process;
@@ -25,7 +26,8 @@ struct raft_member {
 struct raft_shared {
     struct raft_member *member; /* all that were seen, shared or not */
     size_t members;
-    uint32_t *process; /* in which more than one node runs */
+    struct map member_index; /* for raft_shared_see; a copy has none */
+    uint32_t *process;       /* in which more than one node runs */
     size_t processes;
     bool has_several_protocols; /* among all members */
     uint64_t nobodys;           /* facts of such a process that do not say whose they are: not used */

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 #include <sys/wait.h>
 
+#include "raft/identity.h"
 #include "util/alloc.h"
 
 #define TEARDOWN_GAP (2 * PROGRESS_SECOND)       /* between the ends of two nodes that one teardown stops */
@@ -26,10 +27,19 @@ struct search {
 
 /* ---- when nodes ran ---- */
 
+/* A node of -1 was not recorded, and gets an empty cluster. */
+static const struct raft_cluster *cluster_of(const struct raft_model *model, int node)
+{
+    static const struct raft_cluster none;
+    return node < 0 ? &none : &model->cluster[model->node[node].cluster];
+}
+
 const struct raft_incident *stall_node_stop(const struct raft_model *model, int node, uint64_t time)
 {
+    const struct raft_cluster *c = cluster_of(model, node);
     const struct raft_incident *stop = NULL;
-    for (const struct raft_incident *i = model->incident; i && i < model->incident + model->incidents; i++) {
+    for (size_t k = c->first_incident; k < c->end_incident; k++) {
+        const struct raft_incident *i = &model->incident[k];
         if (i->at.node == node && i->time <= time && (i->kind == RAFT_FACT_STOP || i->kind == RAFT_FACT_START))
             stop = i->kind == RAFT_FACT_STOP ? i : NULL;
     }
@@ -40,7 +50,8 @@ const struct raft_process *stall_node_process(const struct raft_model *model, in
 {
     if (stall_node_stop(model, node, time))
         return NULL;
-    for (size_t i = 0; i < model->processes; i++) {
+    const struct raft_cluster *c = cluster_of(model, node);
+    for (size_t i = c->first_process; i < c->end_process; i++) {
         const struct raft_process *p = &model->process[i];
         if (p->node == node && p->start <= time && (!p->end || p->end >= time))
             return p;
@@ -83,8 +94,10 @@ static uint64_t inner_teardown(const struct progress_cluster *c, const struct ra
 uint64_t stall_cluster_end(const struct raft_progress *progress, const struct raft_model *model, size_t cluster,
                            uint64_t end)
 {
+    const size_t first_process = model->cluster[cluster].first_process,
+                 end_process = model->cluster[cluster].end_process;
     uint64_t last_end = 0;
-    for (size_t i = 0; i < model->processes; i++) {
+    for (size_t i = first_process; i < end_process; i++) {
         const struct raft_process *p = &model->process[i];
         if (!is_in_cluster(model, p, cluster))
             continue;
@@ -101,7 +114,7 @@ uint64_t stall_cluster_end(const struct raft_progress *progress, const struct ra
     uint64_t first_end = last_end;
     for (bool has_moved = true; has_moved;) {
         has_moved = false;
-        for (size_t i = 0; i < model->processes; i++) {
+        for (size_t i = first_process; i < end_process; i++) {
             const struct raft_process *p = &model->process[i];
             const bool is_final = is_in_cluster(model, p, cluster) && model->node[p->node].process == p->number;
             if (is_final && p->end < first_end && first_end - p->end <= TEARDOWN_GAP) {
@@ -116,8 +129,9 @@ uint64_t stall_cluster_end(const struct raft_progress *progress, const struct ra
 /* The latest start in (from, to] at which no other node of the cluster was running. 0: there is none. */
 static uint64_t full_restart(const struct search *s, uint64_t from, uint64_t to)
 {
+    const struct raft_cluster *c = &s->model->cluster[s->cluster];
     uint64_t latest = 0;
-    for (size_t i = 0; i < s->model->processes; i++) {
+    for (size_t i = c->first_process; i < c->end_process; i++) {
         const struct raft_process *p = &s->model->process[i];
         if (!is_in_cluster(s->model, p, s->cluster) || p->start <= MAX(from, latest) || p->start > to)
             continue;
@@ -144,17 +158,16 @@ static uint64_t cluster_start(const struct search *s)
 
 static uint64_t process_end(const struct raft_model *model, uint32_t number)
 {
-    for (size_t i = 0; i < model->processes; i++) {
-        if (model->process[i].number == number && model->process[i].end)
-            return model->process[i].end;
-    }
-    return UINT64_MAX;
+    const struct raft_process *p = raft_process_find(model, number, 0, "");
+    return p && p->end ? p->end : UINT64_MAX;
 }
 
 /* When the leader's process ended, or when the leader was shut down inside it. UINT64_MAX: neither happened. */
 static uint64_t leader_end(const struct raft_model *model, const struct progress_reign *r)
 {
-    for (const struct raft_incident *i = model->incident; i && i < model->incident + model->incidents; i++) {
+    const struct raft_cluster *c = cluster_of(model, r->leader);
+    for (size_t k = c->first_incident; k < c->end_incident; k++) {
+        const struct raft_incident *i = &model->incident[k];
         if (i->kind == RAFT_FACT_STOP && i->at.node == r->leader && i->time >= r->begin.time)
             return MIN(i->time, process_end(model, r->begin.process));
     }
@@ -275,8 +288,9 @@ static uint64_t majority_answered(const struct search *s, const struct progress_
 static bool find_brief_wait(const struct search *s, struct stall_period p)
 {
     const struct progress_reign *r = &p.reign;
+    const struct raft_cluster *c = cluster_of(s->model, r->leader);
     bool shares_process = false;
-    for (size_t i = 0; i < s->model->processes; i++)
+    for (size_t i = c->first_process; i < c->end_process; i++)
         shares_process |= s->model->process[i].node == r->leader && *s->model->process[i].self;
     if (!shares_process || !r->spoke || s->failure - s->end > TEARDOWN_GAP ||
         majority_answered(s, r) + STALL_BRIEF > s->failure)
@@ -382,7 +396,8 @@ static bool may_be_running(const struct search *s, int node)
 {
     if (stall_node_stop(s->model, node, s->end - 1))
         return false;
-    for (size_t i = 0; i < s->model->processes; i++) {
+    const struct raft_cluster *c = cluster_of(s->model, node);
+    for (size_t i = c->first_process; i < c->end_process; i++) {
         const struct raft_process *p = &s->model->process[i];
         if (p->node == node && p->number == s->model->node[node].process && (p->status == -1 || WIFSIGNALED(p->status)))
             return s->model->node[node].speaks || stall_node_process(s->model, node, s->end);
@@ -539,9 +554,9 @@ static bool has_copied_id(const struct raft_model *model, size_t cluster)
     const struct raft_cluster *c = &model->cluster[cluster];
     for (const struct raft_peer *peer = c->peer; peer < c->peer + c->peers; peer++) {
         const char *id = peer->node >= 0 ? model->node[peer->node].id : "";
-        for (int n = 0; *id && strcmp(id, peer->id) != 0 && (size_t)n < model->nodes; n++) {
+        for (size_t n = c->first_node; *id && strcmp(id, peer->id) != 0 && n < c->end_node; n++) {
             const struct raft_node *other = &model->node[n];
-            if (n != peer->node && other->speaks && other->cluster == cluster && !strcmp(other->id, id))
+            if ((int)n != peer->node && other->speaks && other->cluster == cluster && !strcmp(other->id, id))
                 return true;
         }
     }
@@ -573,23 +588,24 @@ static bool is_deleted(const struct search *s)
 
 /* Only Raft's rules say when a leader's reign ends: in Zab, a leader raises its term and goes on. A program that never
  * had a leader could not show that it is a Raft. A node's leader may be in what DRD takes for another cluster. */
-static bool has_unknown_reigns(const struct search *s, const struct raft_progress *all)
+static bool has_unconfirmed_leader(const struct raft_progress *all, const struct raft_model *model)
 {
     bool has_led = false;
     for (size_t i = 0; i < all->clusters; i++)
-        has_led |= all->cluster[i].reigns && s->model->cluster[i].basis.likeness == LIKENESS_UNCONFIRMED;
-    return has_led && s->model->cluster[s->cluster].basis.likeness == LIKENESS_UNCONFIRMED;
+        has_led |= all->cluster[i].reigns && model->cluster[i].basis.likeness == LIKENESS_UNCONFIRMED;
+    return has_led;
 }
 
 void stall_periods_find(struct stall_periods *out, const struct raft_progress *progress, const struct raft_model *model,
                         uint64_t end)
 {
+    const bool has_unknown_reigns = has_unconfirmed_leader(progress, model);
     *out = (struct stall_periods){0};
     for (size_t i = 0; i < progress->clusters; i++) {
         struct search s = {.model = model, .progress = &progress->cluster[i], .cluster = i, .failure = end, .out = out};
         if (!s.progress->members || (*model->cluster[i].doubt && !has_copied_id(model, i)) || is_deleted(&s))
             continue;
-        if (has_unknown_reigns(&s, progress))
+        if (has_unknown_reigns && model->cluster[i].basis.likeness == LIKENESS_UNCONFIRMED)
             continue;
         s.end = stall_cluster_end(progress, model, i, end);
         find_in_cluster(&s);

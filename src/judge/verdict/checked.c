@@ -15,9 +15,9 @@
 
 const char **checked_cluster_names(const struct verdict *v, size_t cluster, size_t *count)
 {
-    const char **name = xcalloc(v->model->nodes + 1, sizeof *name);
+    const char **name = xcalloc(checked_cluster_members(v, cluster) + 1, sizeof *name);
     *count = 0;
-    for (size_t i = 0; i < v->model->nodes; i++) {
+    for (size_t i = v->model->cluster[cluster].first_node; i < v->model->cluster[cluster].end_node; i++) {
         if (v->model->node[i].cluster == cluster && verdict_member(v, i))
             name[(*count)++] = v->model->node[i].name;
     }

@@ -34,7 +34,9 @@ static void roles_see(void *context, const struct raft_observation *seen)
         *n = (struct role_node){.last = 0};
         memcpy(n->name, name, sizeof n->name);
     }
-    for (size_t i = 0; i < m->nodes; i++) {
+    if (seen->node < 0)
+        return;
+    for (size_t i = m->cluster[seen->cluster].first_node; i < m->cluster[seen->cluster].end_node; i++) {
         const struct role *before = r->node[i].last ? &r->item[r->node[i].last - 1] : NULL;
         const struct role now = role_of(r, m, i);
         const bool is_same =

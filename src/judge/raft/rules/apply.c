@@ -123,7 +123,7 @@ static bool was_applied(const struct step *s, struct apply *a, const struct gap 
         if (delivery_find(s, a, i))
             return true;
     }
-    for (size_t n = 0; n < s->model->nodes; n++) {
+    for (size_t n = s->cluster->first_node; n < s->cluster->end_node; n++) {
         const struct machine *m = each_at(&a->machine, n);
         const bool is_peer = m && n != g->node && s->model->node[n].cluster == s->node->cluster;
         if (is_peer && m->row_from && m->row_from <= g->to && g->from <= m->row_to)

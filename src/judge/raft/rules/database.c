@@ -13,7 +13,8 @@ static uint64_t log_end_before(const struct step *s, uint64_t index)
 {
     uint64_t end = 0;
     size_t members = 0;
-    for (const struct raft_node *n = s->model->node; n < s->model->node + s->model->nodes; n++) {
+    for (const struct raft_node *n = s->model->node + s->cluster->first_node; n < s->model->node + s->cluster->end_node;
+         n++) {
         if (n->cluster != s->node->cluster || !n->speaks)
             continue;
         members++;
@@ -74,7 +75,7 @@ static void agreement_note(struct database *d, const struct point *p)
 static const struct point *compare(struct step *s, struct databases *all, struct database *own, const struct point *p)
 {
     const struct point *found = NULL;
-    for (size_t node = 0; node < s->model->nodes; node++) {
+    for (size_t node = s->cluster->first_node; node < s->cluster->end_node; node++) {
         struct database *d = each_at(&all->node, node);
         if (!d || d == own || s->model->node[node].cluster != s->node->cluster)
             continue;
@@ -163,7 +164,7 @@ static bool leaps_to(const struct database *d, const struct point *p)
 /* Whether a third node has been in the state `p`. */
 static bool is_shared(const struct step *s, const struct databases *all, const struct point *p)
 {
-    for (size_t node = 0; node < s->model->nodes; node++) {
+    for (size_t node = s->cluster->first_node; node < s->cluster->end_node; node++) {
         const struct database *d = each_at(&all->node, node);
         if (!d || node == p->at.node || s->model->node[node].cluster != s->node->cluster)
             continue;

@@ -40,7 +40,7 @@ static void deletion_note(struct step *s, struct member *d)
 /* The node at hand leads, and states its configuration or sends AppendEntries. */
 static void members_follow(struct step *s, struct each *all)
 {
-    for (size_t i = 0; i < s->model->nodes; i++) {
+    for (size_t i = s->cluster->first_node; i < s->cluster->end_node; i++) {
         const struct raft_node *n = &s->model->node[i];
         struct member *d = n->cluster == s->node->cluster ? each_at(all, i) : NULL;
         if (!d)

@@ -30,7 +30,7 @@ static const struct point *torn_side(const struct step *s, const struct database
     if (f->high.index == f->low.index && f->high.revision > f->low.revision + 1)
         return &f->high;
 
-    for (size_t node = 0; node < s->model->nodes; node++) {
+    for (size_t node = s->cluster->first_node; node < s->cluster->end_node; node++) {
         const struct database *d = each_at(&all->node, node);
         if (d && s->model->node[node].cluster == s->node->cluster) {
             low += has_state(d, &f->low);
@@ -247,7 +247,7 @@ void torn_index_before(struct step *s, struct databases *all, const struct point
 void torn_index_after(struct step *s, struct databases *all, const struct point *previous, const struct point *p)
 {
     const bool is_replaced = !is_written(p) && previous && p->index > previous->index;
-    for (size_t node = 0; node < s->model->nodes; node++) {
+    for (size_t node = s->cluster->first_node; node < s->cluster->end_node; node++) {
         struct database *d = each_at(&all->node, node);
         if (!d || !is_set(&d->mismatch.low) || s->model->node[node].cluster != s->node->cluster)
             continue;

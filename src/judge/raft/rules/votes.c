@@ -316,7 +316,7 @@ static void check_began_empty(struct step *s, struct votes *votes)
     bool has_log = n->last || n->base || n->compacted;
     if (f->loaded || f->entry.index != 1 || has_log || !n->leading || n->leading != f->entry.term)
         return;
-    for (size_t i = 0; i < s->model->nodes; i++) {
+    for (size_t i = s->cluster->first_node; i < s->cluster->end_node; i++) {
         struct voter *v = s->model->node[i].cluster == n->cluster ? each_at(&votes->voter, i) : NULL;
         const struct vote_cast *c = v ? vote_cast_find(v, n->leading, n->id, NULL, false) : NULL;
         if (!c || !c->own_last_term)
@@ -520,7 +520,7 @@ static void given_twice(struct step *s, struct votes *votes, const struct vote_b
 {
     const struct vote_ballot *first = NULL;
     size_t other = 0;
-    for (size_t n = 0; !first && n < s->model->nodes; n++) {
+    for (size_t n = s->cluster->first_node; !first && n < s->cluster->end_node; n++) {
         const struct voter *v = &s->model->node[n] == s->node ? NULL : each_at(&votes->voter, n);
         for (size_t i = 0; v && !first && i < VOTER_BALLOTS && s->model->node[n].cluster == s->node->cluster; i++) {
             const struct vote_ballot *b = &v->ballot[i];
