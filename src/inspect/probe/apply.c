@@ -467,12 +467,13 @@ static bool facts_store(const struct probe_request *r, struct nodes *n, bool has
 
 static size_t nodes_count(const struct nodes *n)
 {
+    [[gnu::cleanup(map_fini)]] struct map seen = {};
     size_t count = 0;
     for (size_t i = 0; i < n->lives; i++) {
-        size_t k = 0;
-        while (k < i && (n->life[k]->group != n->life[i]->group || !text_is(n->life[k]->id, n->life[i]->id)))
-            k++;
-        count += k == i && n->life[i]->is_announced && n->life[i]->group;
+        struct life *l = n->life[i];
+        const uint64_t key = map_pair_key(l->group, map_text_key(l->id));
+        count += !map_get(&seen, key) && l->is_announced && l->group;
+        map_put(&seen, key, l);
     }
     return count;
 }
