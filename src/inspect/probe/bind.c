@@ -444,6 +444,7 @@ void binding_free(struct binding *b)
     map_free(&b->requests);
     map_free(&b->handed);
     map_fini(&b->owners);
+    map_fini(&b->places);
     map_fini(&b->campaigns);
     map_fini(&b->copies);
     map_fini(&b->lets);

@@ -35,6 +35,7 @@ struct binding {
     struct bound_place *place;
     struct bound_place reuse;
     struct map owners;    /* an address to its life */
+    struct map places;    /* a life to its place in the list; an address or a store to that of its first living owner */
     struct map copies;    /* the address of a copy to the life that owned the original */
     struct map campaigns; /* the terms in which a node has stood, by cluster */
     struct map lets;      /* task and name to struct kept_value */

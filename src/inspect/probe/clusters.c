@@ -17,6 +17,7 @@ struct lives {
     struct life **life; /* in the order of births */
     size_t count;
     size_t *generation, *parent;
+    struct kin kin;
     bool has_peers; /* A node names another one. */
 };
 
@@ -51,7 +52,8 @@ const char *life_cluster_name(const struct life *l)
 /* The index of the next life of the same node, from `from` on; `count` if there is none. */
 static size_t next_life(const struct lives *all, size_t i, size_t from)
 {
-    for (size_t k = from; k < all->count; k++) {
+    const struct life_span kin = kin_span(&all->kin, all->life[i]);
+    for (size_t k = from; k < kin.end; k++) {
         if (lives_are_related(all->life[k], all->life[i]) && text_is(all->life[k]->id, all->life[i]->id))
             return k;
     }
@@ -61,7 +63,7 @@ static size_t next_life(const struct lives *all, size_t i, size_t from)
 /* The index of the latest life with this id in a generation, before `end`; `count` if there is none. */
 static size_t latest_life(const struct lives *all, size_t generation, const char *id, size_t end)
 {
-    for (size_t k = end; k-- > 0;) {
+    for (size_t k = end; k-- > generation;) {
         if (all->generation[k] == generation && text_is(all->life[k]->id, id))
             return k;
     }
@@ -102,7 +104,7 @@ static bool is_replaced_with(const struct life *old, const struct life *successo
 static bool begins_generation(const struct lives *all, size_t i, size_t generation)
 {
     const struct life *l = all->life[i];
-    for (size_t k = 0; k < i; k++) {
+    for (size_t k = generation; k < i; k++) {
         const struct life *old = all->life[k];
         if (all->generation[k] != generation || text_is(old->id, l->id) || !lives_are_related(old, l) ||
             latest_life(all, generation, old->id, i) != k)
@@ -157,7 +159,8 @@ static bool rejoins(const struct lives *all, const struct life *l, const struct 
 {
     if (!previous->is_deleted || (l->term && l->term < previous->term))
         return false;
-    for (size_t k = 0; k < all->count; k++) {
+    const struct life_span kin = kin_span(&all->kin, l);
+    for (size_t k = kin.first; k < kin.end; k++) {
         const struct life *other = all->life[k];
         if (other->process != l->process && !text_is(other->id, l->id) && lives_are_related(other, l))
             return true;
@@ -168,7 +171,8 @@ static bool rejoins(const struct lives *all, const struct life *l, const struct 
 /* A node that was made together with the previous life, and has been idle so far, goes on after the restart. */
 static bool has_late_peer(const struct lives *all, size_t i, const struct life *previous, size_t generation)
 {
-    for (size_t k = i + 1; k < all->count; k++) {
+    const struct life_span kin = kin_span(&all->kin, previous);
+    for (size_t k = i + 1; k < kin.end; k++) {
         const struct life *late = all->life[k];
         const bool is_as_old = late->process == previous->process && late->made <= previous->born + 1;
         const bool is_peer = is_as_old && late->made < all->life[i]->made && lives_are_related(late, previous);
@@ -181,7 +185,8 @@ static bool has_late_peer(const struct lives *all, size_t i, const struct life *
 /* Nodes that show no more facts may only be idle. Those that start after them are no cluster if none of them leads. */
 static bool waits_for_old_leader(const struct lives *all, size_t i)
 {
-    for (size_t k = i; k < all->count; k++) {
+    const struct life_span kin = kin_span(&all->kin, all->life[i]);
+    for (size_t k = i; k < kin.end; k++) {
         const struct life *l = all->life[k];
         if (lives_are_related(l, all->life[i]) && (l->led || !l->has_leader_waiting))
             return false;
@@ -234,8 +239,10 @@ static bool outlives_generation(const struct lives *all, size_t i, size_t genera
 static size_t generation_find(const struct lives *all, size_t i)
 {
     const struct life *l = all->life[i];
+    const bool may_continue_store = l->store && l->first_term > 2; /* in another test too */
+    const size_t first = may_continue_store ? 0 : kin_span(&all->kin, l).first;
     size_t generation = i;
-    for (size_t k = i; k-- > 0;) {
+    for (size_t k = i; k-- > first;) {
         if (continues_store(l, all->life[k]))
             return all->generation[k];
         if (generation == i && lives_are_related(all->life[k], l))
@@ -260,25 +267,37 @@ static size_t generation_find(const struct lives *all, size_t i)
     return begins_generation(all, i, generation) ? i : generation;
 }
 
+static bool has_peers(struct life **life, size_t count)
+{
+    [[gnu::cleanup(map_fini)]] struct map ids = {};
+    for (size_t i = 0; i < count; i++)
+        map_put(&ids, map_text_key(life[i]->id), life[i]);
+    for (size_t i = 0; i < count; i++) {
+        for (size_t k = 0; k < life[i]->peers; k++) {
+            if (!text_is(life[i]->peer[k], life[i]->id) && map_get(&ids, map_text_key(life[i]->peer[k])))
+                return true;
+        }
+    }
+    return false;
+}
+
 uint32_t clusters_assign(struct life **life, size_t count)
 {
     struct lives all = {xcalloc(count + 1, sizeof *life), 0, xcalloc(count + 1, sizeof(size_t)),
-                        xcalloc(count + 1, sizeof(size_t)), false};
+                        xcalloc(count + 1, sizeof(size_t)), .has_peers = has_peers(life, count)};
     for (size_t i = 0; i < count; i++) {
         if ((life[i]->born || life[i]->last) && (!life[i]->abandoned || life[i]->born + 1 < life[i]->abandoned))
             all.life[all.count++] = life[i];
     }
-    for (size_t i = 0; i < count && !all.has_peers; i++) {
-        for (size_t k = 0; k < count && !all.has_peers; k++)
-            all.has_peers = !text_is(life[i]->id, life[k]->id) && names(life[i], life[k]);
-    }
     qsort(all.life, all.count, sizeof *all.life, by_birth);
+    for (size_t i = 0; i < all.count; i++)
+        kin_add(&all.kin, all.life[i], i);
     for (size_t i = 0; i < all.count; i++) {
         all.generation[i] = generation_find(&all, i);
         all.parent[i] = i;
     }
     for (size_t i = 0; i < all.count; i++) {
-        for (size_t k = 0; k < i; k++) {
+        for (size_t k = all.generation[i]; k < i; k++) {
             const struct life *a = all.life[k], *b = all.life[i];
             if (all.generation[i] == all.generation[k] && (!all.has_peers || names(a, b) || names(b, a)))
                 all.parent[root(&all, i)] = root(&all, k);
@@ -291,6 +310,7 @@ uint32_t clusters_assign(struct life **life, size_t count)
         first->group = first->group ? first->group : ++groups;
         all.life[i]->group = first->group;
     }
+    kin_fini(&all.kin);
     free(all.life);
     free(all.generation);
     free(all.parent);

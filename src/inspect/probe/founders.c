@@ -25,7 +25,8 @@ void founder_see(struct life *l, bool waits)
 
 void founder_vote_see(const struct action *a, const char *candidate)
 {
-    for (size_t i = 0; !text_is(candidate, a->life->id) && i < a->nodes->lives; i++) {
+    const struct life_span kin = kin_span(&a->nodes->kin, a->life);
+    for (size_t i = kin.first; !text_is(candidate, a->life->id) && i < kin.end; i++) {
         struct life *other = a->nodes->life[i];
         other->has_supporter |= !other->is_gone && life_is_beside(a->life, other, candidate);
     }

@@ -1,10 +1,13 @@
 /* The lives of nodes: when one begins or is replaced, and to which one a hit belongs. */
+#include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "probe/binding.h"
 #include "probe/deliveries.h"
 #include "probe/senders.h"
 #include "util/alloc.h"
+#include "util/map_index.h"
 #include "util/text.h"
 
 #define NESTING_MOST 4 /* structs between a node and a part of it that is a place's first variable */
@@ -35,10 +38,39 @@ static bool birth_fill(struct action *a, const struct statement *s, void *contex
     return true;
 }
 
+static uint64_t address_key(const struct life *l)
+{
+    return map_pair_key(l->address, 0);
+}
+
+static uint64_t store_key(const struct life *l)
+{
+    return map_pair_key(l->store, map_pair_key(map_text_key(l->id), map_text_key(l->group_name)));
+}
+
+static void place_lower(struct map *places, uint64_t key, size_t place)
+{
+    map_put_index(places, key, MIN(place, map_get_index(places, key)));
+}
+
+/* Lets other lives find the life at hand by its present names. A mere look at a node is not in the list. */
+static void life_index(struct action *a)
+{
+    struct map *places = &a->nodes->now->places;
+    const size_t place = map_get_index(places, (uintptr_t)a->life);
+    if (place == MAP_NO_INDEX)
+        return;
+    kin_add(&a->nodes->kin, a->life, place);
+    place_lower(places, address_key(a->life), place);
+    place_lower(places, store_key(a->life), place);
+}
+
 static bool names_read(struct action *a)
 {
-    return node_each(a, WORD_id, birth_fill, NULL) && node_each(a, WORD_group, birth_fill, NULL) &&
-           node_each(a, WORD_store, birth_fill, NULL) && node_each(a, WORD_name, birth_fill, NULL);
+    const bool is_read = node_each(a, WORD_id, birth_fill, NULL) && node_each(a, WORD_group, birth_fill, NULL) &&
+                         node_each(a, WORD_store, birth_fill, NULL) && node_each(a, WORD_name, birth_fill, NULL);
+    life_index(a);
+    return is_read;
 }
 
 static bool origin_find(struct action *a, const struct statement *s, void *context)
@@ -65,6 +97,7 @@ static bool batch_find(struct action *a)
     if (term && !expr_number(term->value[0], a->hit->reader, &a->scope, &a->life->start_term))
         return false;
     batch_assign(a, origin);
+    life_index(a);
     return true;
 }
 
@@ -116,7 +149,8 @@ static bool is_same_node(const struct life *l, const struct life *earlier)
 static bool has_leader_waiting(const struct nodes *n, const struct life *l)
 {
     const struct life *previous = NULL, *leader = NULL;
-    for (size_t i = 0; i < n->lives && n->life[i] != l; i++) {
+    const struct life_span kin = kin_span(&n->kin, l);
+    for (size_t i = kin.first; i < kin.end && n->life[i] != l; i++) {
         const struct life *other = n->life[i];
         if (other->process != l->process || !lives_are_related(other, l))
             continue;
@@ -128,21 +162,39 @@ static bool has_leader_waiting(const struct nodes *n, const struct life *l)
     return previous && leader && previous->is_stopped && previous->term == leader->term;
 }
 
-/* An earlier life of the same node in this process has ended, even if its goroutines still run. */
+/* An earlier life of the same node in this process has ended, even if its goroutines still run. So has a life at the
+ * same address. */
+static void earlier_lives_end(struct nodes *n, const struct life *new)
+{
+    struct map *places = &n->now->places;
+    size_t first = kin_span(&n->kin, new).first;
+    if (!n->now->nodes_move)
+        first = MIN(first, map_get_index(places, address_key(new)));
+    if (new->store)
+        first = MIN(first, map_get_index(places, store_key(new)));
+
+    for (size_t i = first; i < n->lives; i++) {
+        struct life *l = n->life[i];
+        if (l == new || l->process != new->process || l->is_gone)
+            continue;
+        if (is_same_node(new, l))
+            l->replaced = n->facts + 1;
+        l->is_gone = l->replaced || (l->address == new->address && !n->now->nodes_move);
+    }
+    const size_t place = map_get_index(places, (uintptr_t)new);
+    assert(place != MAP_NO_INDEX);
+    map_put_index(places, address_key(new), place);
+    map_put_index(places, store_key(new), place);
+}
+
 bool life_identify(struct action *a)
 {
     struct nodes *n = a->nodes;
     if (!names_read(a) || !batch_find(a) || !node_each(a, WORD_owns, birth_fill, NULL) ||
         !node_each(a, WORD_lock, birth_fill, NULL))
         return false;
-    for (size_t i = 0; a->hit->reader->read && i < n->lives; i++) {
-        struct life *l = n->life[i];
-        if (l == a->life || l->process != a->life->process || l->is_gone)
-            continue;
-        if (is_same_node(a->life, l))
-            l->replaced = n->facts + 1;
-        l->is_gone = l->replaced || (l->address == a->life->address && !n->now->nodes_move);
-    }
+    if (a->hit->reader->read)
+        earlier_lives_end(n, a->life);
     a->life->has_leader_waiting = has_leader_waiting(n, a->life);
     a->life->is_gone |= is_abandoned(n->now, a->life);
     return true;
@@ -156,6 +208,7 @@ bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_s
         a->life->test = *tests_scope(b->tests, a->hit);
         a->life->cluster = b->cluster;
         map_put(&b->owners, address, a->life);
+        map_put_index(&b->places, (uintptr_t)a->life, a->nodes->lives - 1);
         senders_see(a, a->life);
     }
     a->life->process = a->hit->process;
@@ -165,6 +218,7 @@ bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_s
     a->life->is_constructed = a->hit->is_after;
     a->life->made = a->nodes->facts + 1;
     a->life->maker = a->hit->task;
+    life_index(a);
     if (b->calls) { /* The node may not have its id yet. */
         a->life->is_gone = is_abandoned(b, a->life);
         return true;
@@ -258,7 +312,8 @@ static bool moving_life_find(struct action *a, struct value node, bool is_part)
     struct life *found = NULL;
     a->life = &seen;
     const bool is_readable = names_read(a);
-    for (size_t i = n->lives; is_readable && !found && i-- > 0;) {
+    const struct life_span kin = kin_span(&n->kin, &seen);
+    for (size_t i = kin.end; is_readable && !found && i-- > kin.first;) {
         struct life *l = n->life[i];
         if (l->process == seen.process && l->store == seen.store && text_is(l->id, seen.id) &&
             lives_are_related(l, &seen))

@@ -11,7 +11,8 @@ static bool is_in_cluster(const struct life *l, const struct life *other)
 
 uint64_t log_committed_term(const struct action *a, uint64_t index)
 {
-    for (size_t i = a->nodes->lives; i-- > 0;) {
+    const struct life_span kin = kin_span(&a->nodes->kin, a->life);
+    for (size_t i = kin.end; i-- > kin.first;) {
         const struct life *other = a->nodes->life[i];
         const uint64_t term =
             other->commit >= index && is_in_cluster(a->life, other) ? sample_log_term(&other->log, index) : 0;
@@ -23,7 +24,8 @@ uint64_t log_committed_term(const struct action *a, uint64_t index)
 
 static const struct life *holder_find(const struct action *a, uint64_t index, uint64_t term)
 {
-    for (size_t i = a->nodes->lives; i-- > 0;) {
+    const struct life_span kin = kin_span(&a->nodes->kin, a->life);
+    for (size_t i = kin.end; i-- > kin.first;) {
         const struct life *other = a->nodes->life[i];
         if (is_in_cluster(a->life, other) && sample_log_term(&other->log, index) == term)
             return other;

@@ -49,7 +49,8 @@ static struct peers peers_look(const struct action *a)
 {
     const struct life *l = a->life;
     struct peers p = {0};
-    for (size_t i = 0; i < a->nodes->lives; i++) {
+    const struct life_span kin = kin_span(&a->nodes->kin, l);
+    for (size_t i = kin.first; i < kin.end; i++) {
         struct life *other = a->nodes->life[i];
         if (!is_peer(l, other))
             continue;
@@ -102,7 +103,8 @@ static bool is_made_up(struct action *a, bool is_first, bool has_begun_to_lead)
 /* A short test may have made up more than was noticed. A long one has let Raft run, so its earlier facts stay. */
 static bool is_long_test(const struct action *a, size_t now)
 {
-    for (size_t i = 0; i < a->nodes->lives; i++) {
+    const struct life_span kin = kin_span(&a->nodes->kin, a->life);
+    for (size_t i = kin.first; i < kin.end; i++) {
         const struct life *other = a->nodes->life[i];
         if (other->is_announced && is_peer(a->life, other) && other->born + LONG_TEST < now)
             return true;
@@ -113,7 +115,8 @@ static bool is_long_test(const struct action *a, size_t now)
 static uint64_t led_before(const struct action *a)
 {
     uint64_t term = 0;
-    for (size_t i = 0; i < a->nodes->lives; i++) {
+    const struct life_span kin = kin_span(&a->nodes->kin, a->life);
+    for (size_t i = kin.first; i < kin.end; i++) {
         const struct life *other = a->nodes->life[i];
         if (!is_peer(a->life, other))
             continue;
@@ -129,7 +132,8 @@ static uint64_t led_before(const struct action *a)
 static bool is_elected_by_newcomers(const struct action *a)
 {
     const struct life *l = a->life;
-    for (size_t i = 0; l->term <= l->led_before && i < a->nodes->lives; i++) {
+    const struct life_span kin = kin_span(&a->nodes->kin, l);
+    for (size_t i = kin.first; l->term <= l->led_before && i < kin.end; i++) {
         const struct life *other = a->nodes->life[i];
         if (is_peer(l, other) && l->term <= other->led_before && other->vote_term == l->term)
             return true;
@@ -168,7 +172,8 @@ bool made_up_succession_check(struct action *a, size_t first_fact)
     const struct life *l = a->life;
     if (!l->cluster || !l->members || voters_count(l->members) != 1)
         return false;
-    for (size_t i = 0; i < a->nodes->lives; i++) {
+    const struct life_span kin = kin_span(&a->nodes->kin, l);
+    for (size_t i = kin.first; i < kin.end; i++) {
         const struct life *other = a->nodes->life[i];
         if (is_peer(l, other) && other->led == l->term) {
             action_abandon(a, first_fact, SUCCEEDED);
@@ -182,7 +187,8 @@ bool made_up_succession_check(struct action *a, size_t first_fact)
 static bool has_election(const struct nodes *n, const struct life *l)
 {
     const struct life *voter = NULL;
-    for (size_t i = 0; i < n->lives; i++) {
+    const struct life_span kin = kin_span(&n->kin, l);
+    for (size_t i = kin.first; i < kin.end; i++) {
         const struct life *other = n->life[i];
         if (other != l && !is_peer(l, other))
             continue;
@@ -197,7 +203,8 @@ static bool has_election(const struct nodes *n, const struct life *l)
 static bool is_made_again_alone(const struct nodes *n, const struct life *l)
 {
     bool has_twin = false;
-    for (size_t i = 0; i < n->lives; i++) {
+    const struct life_span kin = kin_span(&n->kin, l);
+    for (size_t i = kin.first; i < kin.end; i++) {
         const struct life *other = n->life[i];
         if (!other->is_announced || !is_peer(l, other))
             continue;
@@ -235,7 +242,8 @@ static bool shows_blank(const struct nodes *n, const struct probed_fact *p)
 static bool is_torn_down(const struct nodes *n, const struct life *l)
 {
     bool has_peer = false, has_running_peer = false, was_used = l->highest_term > l->term || l->has_had_entries;
-    for (size_t i = 0; i < n->lives; i++) {
+    const struct life_span kin = kin_span(&n->kin, l);
+    for (size_t i = kin.first; i < kin.end; i++) {
         const struct life *other = n->life[i];
         if (!other->is_announced || !is_peer(l, other))
             continue;
@@ -276,7 +284,8 @@ void made_up_finish(struct nodes *n)
         const bool has_state = l->has_had_entries || l->replaced;
         if (!l->test.run || l->abandoned == 1 || ((!has_state || has_election(n, l)) && !is_made_again_alone(n, l)))
             continue;
-        for (size_t k = 0; k < n->lives; k++)
+        const struct life_span kin = kin_span(&n->kin, l);
+        for (size_t k = kin.first; k < kin.end; k++)
             n->life[k]->abandoned = k == i || is_peer(l, n->life[k]) ? 1 : n->life[k]->abandoned;
         nodes_give_up_test(n, l, false, MADE_UP);
     }

@@ -18,21 +18,16 @@ static bool shares_address(const struct nodes *n, const struct life *l)
     return false;
 }
 
-static const struct life *first_life(const struct nodes *n, const struct life *l)
-{
-    for (size_t i = 0; n->life[i] != l; i++) {
-        if (n->life[i]->group == l->group && text_is(n->life[i]->name, l->name))
-            return n->life[i];
-    }
-    return l;
-}
-
 bool moves_find(struct nodes *n)
 {
+    [[gnu::cleanup(map_fini)]] struct map firsts = {}; /* by group and name */
     bool has_moves = false;
     for (size_t i = 0; i < n->lives; i++) {
         struct life *l = n->life[i];
-        const struct life *first = l->group && *l->name ? first_life(n, l) : l;
+        const uint64_t key = map_pair_key(l->group, map_text_key(l->name));
+        if (!map_get(&firsts, key))
+            map_put(&firsts, key, l);
+        const struct life *first = l->group && *l->name ? map_get(&firsts, key) : l;
         if (text_is(first->id, l->id) || !life_has_ended_before(first, l))
             continue;
         if (!shares_address(n, l) && !shares_address(n, first))

@@ -563,6 +563,7 @@ void nodes_fini(struct nodes *n)
         free(n->life[i]);
     }
     free(n->life);
+    kin_fini(&n->kin);
     free(n->fact);
     free(n->encoded.data);
     free(n->notes.data);

@@ -3,6 +3,7 @@
 #define DRD_PROBE_NODES_H
 
 #include "probe/file.h"
+#include "probe/kin.h"
 #include "probe/session.h"
 #include "probe/tests.h"
 #include "protocol/sample_log.h"
@@ -141,6 +142,7 @@ struct nodes {
     /* Results. */
     struct life **life;
     size_t lives;
+    struct kin kin; /* of `life` */
     struct probed_fact *fact;
     size_t facts;
     struct buffer encoded;

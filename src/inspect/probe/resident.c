@@ -84,6 +84,7 @@ static bool lives_copy(struct nodes *to, const struct nodes *from, struct tracer
     struct life **address = tracer_resident_copy(t, from->life, from->lives, sizeof *address);
     struct life *l;
     for (size_t i = 0; address && i < from->lives && (l = life_copy(t, address[i], p)) != NULL; i++) {
+        kin_add(&to->kin, l, to->lives);
         *ARRAY_ADD(to->life, to->lives) = l;
         map_put(by_address, (uintptr_t)address[i], l);
     }
@@ -183,6 +184,7 @@ static bool result_take(struct nodes *n, const struct resident_result *result, s
     }
     n->life = copy.life;
     n->lives = copy.lives;
+    n->kin = copy.kin;
     n->fact = copy.fact;
     n->facts = copy.facts;
     n->encoded = copy.encoded;

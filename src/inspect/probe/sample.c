@@ -111,7 +111,8 @@ static bool sample_fill(struct action *a, const struct statement *s, void *conte
 
 static const struct life *neighbour(const struct action *a, const char *id)
 {
-    for (size_t i = a->nodes->lives; i-- > 0;) {
+    const struct life_span kin = kin_span(&a->nodes->kin, a->life);
+    for (size_t i = kin.end; i-- > kin.first;) {
         const struct life *other = a->nodes->life[i];
         if (life_is_beside(a->life, other, id))
             return other;
@@ -128,7 +129,8 @@ static bool may_be_adopting(const struct action *a, const struct sample *now)
         a->file->is_guessed && !l->lock && (a->hit->is_after || a->is_aside || l->had_leader_value);
     if (!has_old_role || !is_unguarded || !a->hit->program->go || !text_is(l->vote, l->id))
         return false;
-    for (size_t i = 0; i < a->nodes->lives; i++) {
+    const struct life_span kin = kin_span(&a->nodes->kin, l);
+    for (size_t i = kin.first; i < kin.end; i++) {
         const struct life *other = a->nodes->life[i];
         if (other != l && other->term >= now->term && life_is_beside(l, other, other->id))
             return true;
@@ -263,7 +265,7 @@ static bool members_are_ids(const struct action *a, const struct sample *now)
 {
     for (size_t i = 0; !a->life->members && i < now->members; i++) {
         const char *id = now->member[i] + 1;
-        for (size_t k = 0; !text_is(id, a->life->id) && k < a->nodes->lives; k++) {
+        for (size_t k = a->nodes->lives; !text_is(id, a->life->id) && k-- > 0;) {
             if (text_is(a->nodes->life[k]->id, id))
                 return true;
         }
@@ -286,7 +288,8 @@ static bool members_sample(struct action *a, struct sample *now, bool is_needed)
 
 static bool is_restarted(const struct action *a)
 {
-    for (size_t i = 0; i < a->nodes->lives && a->nodes->life[i] != a->life; i++) {
+    const struct life_span kin = kin_span(&a->nodes->kin, a->life);
+    for (size_t i = kin.first; i < kin.end && a->nodes->life[i] != a->life; i++) {
         const struct life *earlier = a->nodes->life[i];
         if (earlier->log.entries && text_is(earlier->id, a->life->id) && lives_are_related(earlier, a->life))
             return true;
@@ -505,7 +508,8 @@ static bool is_freed(struct action *a)
 static bool followers_sample(struct action *a)
 {
     const struct life *leader = a->life;
-    for (size_t i = 0; a->hit->reader->read && !a->is_at_call && i < a->nodes->lives; i++) {
+    const struct life_span kin = kin_span(&a->nodes->kin, leader);
+    for (size_t i = kin.first; a->hit->reader->read && !a->is_at_call && i < kin.end; i++) {
         struct action other = *a;
         other.life = a->nodes->life[i];
         other.scope.context = &other;

@@ -269,7 +269,8 @@ void action_stop(struct action *a)
 
 static bool has_later_life(const struct action *a)
 {
-    for (size_t i = a->nodes->lives; i-- > 0 && a->nodes->life[i] != a->life;) {
+    const struct life_span kin = kin_span(&a->nodes->kin, a->life);
+    for (size_t i = kin.end; i-- > kin.first && a->nodes->life[i] != a->life;) {
         if (life_is_beside(a->life, a->nodes->life[i], a->life->id))
             return true;
     }
@@ -550,9 +551,10 @@ static bool is_forged(const struct action *a, const struct raft_message *m)
     uint64_t highest = 0;
     if (m->type != RAFT_APPEND_ENTRIES || m->term <= l->term || !probe_file_checks_messages(a->file))
         return false;
+    const struct life_span kin = kin_span(&a->nodes->kin, l);
     for (size_t k = 0; k < l->peers; k++) {
         bool is_here = false;
-        for (size_t i = 0; i < a->nodes->lives; i++) {
+        for (size_t i = kin.first; i < kin.end; i++) {
             const struct life *other = a->nodes->life[i];
             if (!life_is_beside(l, other, l->peer[k]))
                 continue;

@@ -54,7 +54,8 @@ static void fact_read(const struct nodes *n, const struct probed_fact *fact, str
 /* The latest life with this id, other than the one at hand, in the same process and cluster. */
 static struct life *life_beside(const struct action *a, const char *id)
 {
-    for (size_t i = a->nodes->lives; i-- > 0;) {
+    const struct life_span kin = kin_span(&a->nodes->kin, a->life);
+    for (size_t i = kin.end; i-- > kin.first;) {
         struct life *l = a->nodes->life[i];
         if (l != a->life && l->process == a->life->process && text_is(l->id, id) && lives_are_related(l, a->life))
             return l;
