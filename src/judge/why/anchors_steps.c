@@ -1,9 +1,11 @@
 /* Whose operation is it? A call belongs to a node if all evidence in it and in its callees names that node: the node's
  * facts, and accesses to its struct. The facts of a step mark its calls in the same way. */
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "util/alloc.h"
+#include "util/map_index.h"
 #include "util/search.h"
 #include "why/anchors_parts.h"
 
@@ -77,37 +79,62 @@ struct home {
 
 static struct home *homes_find(const struct anchors *a, const struct graph *g, size_t *count)
 {
+    [[gnu::cleanup(map_fini)]] struct map at_address = {}, of_node = {}; /* Only the latest home can still be open. */
     struct home *home = NULL;
     for (size_t i = 0; a->only_node < 0 && i < a->count; i++) {
         const struct fact_anchor *f = &a->item[i];
         bool is_known = false, is_new = f->kind == RAFT_FACT_START;
         if (!f->origin || (!f->moment.next && f->at.sequence >= g->from))
             continue;
-        for (size_t k = 0; k < *count; k++) {
-            const bool is_here = home[k].address == f->origin->node_address, is_its = home[k].node == f->node;
-            if (home[k].last != UINT32_MAX || (!is_here && !is_its))
+        const size_t latest[] = {map_get_index(&at_address, f->origin->node_address),
+                                 map_get_index(&of_node, (uint64_t)f->node)};
+        for (size_t k = 0; k < countof(latest); k++) {
+            if (latest[k] >= *count || home[latest[k]].last != UINT32_MAX)
                 continue;
-            is_known |= is_here && is_its;
-            home[k].has_message |= is_here && is_its && f->type;
+            struct home *h = &home[latest[k]];
+            const bool is_same = h->address == f->origin->node_address && h->node == f->node;
+            is_known |= is_same;
+            h->has_message |= is_same && f->type;
             is_new = true;
-            if (is_here != is_its || f->kind == RAFT_FACT_STOP)
-                home[k].last = f->moment.next;
+            if (!is_same || f->kind == RAFT_FACT_STOP)
+                h->last = f->moment.next;
         }
-        if (!is_known)
-            *ARRAY_ADD(home, *count) = (struct home){f->origin->node_address,
-                                                     f->origin->node_size,
-                                                     is_new ? f->moment.next : 0,
-                                                     UINT32_MAX,
-                                                     f->node,
-                                                     f->type};
+        if (is_known)
+            continue;
+        map_put_index(&at_address, f->origin->node_address, *count);
+        map_put_index(&of_node, (uint64_t)f->node, *count);
+        *ARRAY_ADD(home, *count) = (struct home){
+            f->origin->node_address, f->origin->node_size, is_new ? f->moment.next : 0, UINT32_MAX, f->node, f->type};
     }
     return home;
+}
+
+static int by_address(const void *one, const void *other)
+{
+    return NUMBER_ORDER(((const struct home *)one)->address, ((const struct home *)other)->address);
+}
+
+/* Keeps the homes that last into the graph, and sorts them by address. Returns the size of the largest. */
+static uint64_t homes_sort(struct home *home, size_t *count)
+{
+    uint64_t largest = 0;
+    size_t kept = 0;
+    for (size_t i = 0; i < *count; i++) {
+        largest = MAX(largest, home[i].size);
+        if (home[i].first < home[i].last)
+            home[kept++] = home[i];
+    }
+    *count = kept;
+    if (kept)
+        qsort(home, kept, sizeof *home, by_address);
+    return largest;
 }
 
 static void owners_find(struct anchors *a, const struct graph *g)
 {
     size_t homes = 0;
     struct home *home = homes_find(a, g, &homes);
+    const uint64_t largest = homes_sort(home, &homes);
     struct frame_owner *now = NULL;
     for (uint32_t i = 0; i < g->ops; i++) {
         const struct op *op = &g->op[i];
@@ -118,7 +145,10 @@ static void owners_find(struct anchors *a, const struct graph *g)
             now = owner_of(a, op->frame);
         }
         now->last = i;
-        for (size_t k = 0; k < homes && op->flags & (OP_LOADS | OP_STORES); k++) {
+        if (!(op->flags & (OP_LOADS | OP_STORES)))
+            continue;
+        const size_t below = COUNT_BEFORE(k, homes, home[k].address <= op->address);
+        for (size_t k = below; k-- > 0 && op->address - home[k].address < largest;) {
             const bool is_inside =
                 op->address - home[k].address < home[k].size && i >= home[k].first && i < home[k].last;
             if (is_inside && (home[k].has_message || !(op->flags & OP_ON_STACK)))

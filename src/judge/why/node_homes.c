@@ -1,9 +1,12 @@
 #include "why/node_homes.h"
 
 #include <dwarf.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
+#include "raft/identity.h"
 #include "util/alloc.h"
+#include "util/map_index.h"
 #include "why/anchors_parts.h"
 
 bool field_choice_parse(struct field_choice *out, const char *text, struct drd_error *e)
@@ -46,13 +49,35 @@ static struct type *node_type(struct program *p, const struct origin *o)
     return NULL;
 }
 
-static int node_of_life(const struct anchors *a, uint64_t life)
+/* One process may have thousands of nodes. */
+struct lookup {
+    struct map lives; /* the index of a life's first anchor */
+    struct map homes; /* the index of a member's latest home */
+    const struct fact_anchor *fact;
+    struct fact_range {
+        size_t first, end;
+    } *facts; /* by node */
+};
+
+static struct lookup lookup_make(struct why *w, const struct anchors *a, uint32_t process)
 {
+    struct lookup l = {.facts = xcalloc(w->names.model->nodes + 1, sizeof *l.facts)};
     for (size_t i = 0; i < a->count; i++) {
-        if (a->item[i].origin && a->item[i].origin->life == life)
-            return a->item[i].node;
+        if (a->item[i].origin)
+            map_add_index(&l.lives, a->item[i].origin->life, i);
     }
-    return -1;
+    for (size_t i = 0, count = anchors_facts(w, process, &l.fact); i < count; i++) {
+        if (l.fact[i].node >= 0)
+            range_include(&l.facts[l.fact[i].node].first, &l.facts[l.fact[i].node].end, i);
+    }
+    return l;
+}
+
+static void lookup_fini(struct lookup *l)
+{
+    map_fini(&l->lives);
+    map_fini(&l->homes);
+    free(l->facts);
 }
 
 static bool are_one_member(const struct why *w, int one, int other)
@@ -60,33 +85,27 @@ static bool are_one_member(const struct why *w, int one, int other)
     return w->names.model->node[one].member == w->names.model->node[other].member;
 }
 
-static struct home *home_before(const struct why *w, const struct homes *all, int node)
-{
-    for (size_t i = all->count; i--;) {
-        if (are_one_member(w, all->home[i].node, node))
-            return &all->home[i];
-    }
-    return NULL;
-}
-
 /* The node's latest fact before the home ends shows that it was still there. */
-static void last_sight_set(struct why *w, uint32_t process, struct home *home)
+static void last_sight_set(const struct lookup *l, struct home *home)
 {
-    const struct fact_anchor *fact;
-    for (size_t i = 0, count = anchors_facts(w, process, &fact); i < count && fact[i].at.sequence < home->until; i++) {
-        if (fact[i].node == home->node && fact[i].kind != RAFT_FACT_STOP)
-            home->last = MAX(home->last, fact[i].at.sequence);
+    const struct fact_range range = l->facts[home->node];
+    for (size_t i = range.first; i < range.end && l->fact[i].at.sequence < home->until; i++) {
+        if (l->fact[i].node == home->node && l->fact[i].kind != RAFT_FACT_STOP)
+            home->last = MAX(home->last, l->fact[i].at.sequence);
     }
 }
 
 /* A constructor runs before the node's first fact, so a home begins where the one before it was last seen. */
-static void home_add(struct node_homes *out, struct why *w, struct home home, bool has_moved)
+static void home_add(struct node_homes *out, const struct why *w, struct lookup *l, struct home home, bool has_moved)
 {
-    struct home *before = home_before(w, &out->homes, home.node);
+    const size_t member = w->names.model->node[home.node].member;
+    const size_t previous = map_get_index(&l->homes, member);
+    struct home *before = previous == MAP_NO_INDEX ? NULL : &out->homes.home[previous];
+    map_put_index(&l->homes, member, out->homes.count);
     home.object = out->homes.count;
     if (before) {
         before->until = home.first;
-        last_sight_set(w, out->scope.process, before);
+        last_sight_set(l, before);
         home.object = has_moved ? before->object : home.object;
         home.from = before->last ? before->last - 1 : 0;
         if (before->address == home.address)
@@ -97,6 +116,10 @@ static void home_add(struct node_homes *out, struct why *w, struct home home, bo
 
 static void probed_homes_add(struct node_homes *out, struct why *w, const struct anchors *a, int wanted)
 {
+    if (!a->origins.count)
+        return;
+
+    [[gnu::cleanup(lookup_fini)]] struct lookup lookup = lookup_make(w, a, out->scope.process);
     struct map addresses = {0}; /* by life */
     for (size_t i = 0; i < a->origins.count; i++) {
         const struct origin *o = &a->origins.item[i];
@@ -105,20 +128,21 @@ static void probed_homes_add(struct node_homes *out, struct why *w, const struct
             continue;
 
         map_put(&addresses, o->life, (void *)(uintptr_t)o->node_address);
+        const size_t anchor = map_get_index(&lookup.lives, o->life);
         struct home home = {node_type(code_program(out->scope.code), o),
                             o->node_address,
                             o->event,
                             o->event,
                             .until = out->scope.until,
-                            .node = node_of_life(a, o->life)};
+                            .node = anchor == MAP_NO_INDEX ? -1 : a->item[anchor].node};
         if (!home.type || home.node < 0 || (wanted >= 0 && !are_one_member(w, wanted, home.node)))
             continue;
         home_globals_gather(&home, &out->scope);
-        home_add(out, w, home, known != 0);
+        home_add(out, w, &lookup, home, known != 0);
     }
     map_fini(&addresses);
     for (size_t i = 0; i < out->homes.count; i++)
-        last_sight_set(w, out->scope.process, &out->homes.home[i]);
+        last_sight_set(&lookup, &out->homes.home[i]);
 }
 
 /* A whole test may run between two events. A step is over when a probe sees the next one, of any node. Later origins

@@ -27,10 +27,12 @@ static void homes_choose(const struct survey *s, struct homes *all)
     size_t kept = 0;
     for (size_t i = 0; i < all->count; i++) {
         const int node = all->home[i].node;
+        if (node >= 0 && !is_running(s, node))
+            continue;
         bool is_replaced = false;
         for (size_t later = i + 1; !*all->name && later < all->count; later++)
             is_replaced |= all->home[later].node == node;
-        if (node < 0 || (!is_replaced && is_running(s, node)))
+        if (node < 0 || !is_replaced)
             all->home[kept++] = all->home[i];
     }
     all->count = kept;

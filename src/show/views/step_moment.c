@@ -21,6 +21,12 @@
 #define TIMER_STEP_MOST (10 * MILLISECOND)
 #define STEP_MOST SECOND
 
+/* The latest event of a process. */
+struct advance {
+    uint64_t number; /* among the events of all processes */
+    uint64_t next_event;
+};
+
 struct search {
     struct step_moment *moment;
     const struct step_view *view;
@@ -32,8 +38,11 @@ struct search {
     uint64_t step_order;      /* of the first fact of the wanted step; 0: none */
     uint64_t cause_order;     /* likewise, of the step that broke the rule */
     struct step_at *finished; /* by node: its latest finished step */
-    uint32_t parts;           /* of the event */
-    bool awaits_sample;       /* The process has probes, and none of their facts has come since the moment. */
+    uint64_t events;
+    struct map advances; /* by process */
+    uint64_t *advanced;  /* by node: `events` at its latest node_advance */
+    uint32_t parts;      /* of the event */
+    bool awaits_sample;  /* The process has probes, and none of their facts has come since the moment. */
     bool has_ended;
 };
 
@@ -66,6 +75,16 @@ static void logs_take(struct search *s)
         log_take(s, i);
 }
 
+/* Takes in the events that the process of the node's step has had since the previous call. */
+static void node_advance(struct search *s, size_t node)
+{
+    struct moment_node *n = &s->moment->state[node];
+    const struct advance *latest = map_get(&s->advances, n->step.process);
+    if (latest && latest->number > s->advanced[node])
+        n->next_event = latest->next_event;
+    s->advanced[node] = s->events;
+}
+
 static void states_take(struct search *s, uint64_t time)
 {
     if (s->model)
@@ -78,6 +97,7 @@ static void states_take(struct search *s, uint64_t time)
         struct moment_node *n = &s->moment->state[i];
         const struct store_process *p = run_view_process(s->view->run, n->step.process);
         const bool has_ended = p && p->number != s->moment->at.process && p->end && p->end < time;
+        node_advance(s, i);
         n->state = steps_state(s->steps, (int)i);
         n->is_down = n->state.is_stopped || has_ended;
     }
@@ -145,21 +165,24 @@ static void fact_see(struct search *s, const struct raft_observation *seen)
     if (s->is_reached)
         return;
 
-    if (owner && (size_t)seen->node < s->view->names.model->nodes && owner->order == s->order)
+    if (owner && (size_t)seen->node < s->view->names.model->nodes && owner->order == s->order) {
+        node_advance(s, (size_t)seen->node);
         m->state[seen->node].step = *owner;
+    }
     if (seen->node >= 0 && (f->process == m->at.process || m->cluster == SIZE_MAX || owner))
         m->cluster = seen->cluster;
     if (is_at_event && is_named(s, f))
         fact_take(s, seen);
 }
 
-static void nodes_advance(struct search *s, const struct trace_event *event)
+static void process_advance(struct search *s, const struct trace_event *event)
 {
-    for (size_t i = 0; i < s->view->names.model->nodes; i++) {
-        struct moment_node *n = &s->moment->state[i];
-        if (n->step.process == event->process)
-            n->next_event = event->sequence + 1;
+    struct advance *latest = map_get(&s->advances, event->process);
+    if (!latest) {
+        latest = xmalloc(sizeof *latest);
+        map_put(&s->advances, event->process, latest);
     }
+    *latest = (struct advance){++s->events, event->sequence + 1};
 }
 
 /* False: the search has ended. */
@@ -168,7 +191,7 @@ static bool event_see(struct search *s, const struct trace_event *event)
     if (!s->is_reached && event->process == s->moment->at.process && event->sequence == s->moment->at.sequence)
         states_take(s, event->time);
     if (!s->is_reached) {
-        nodes_advance(s, event);
+        process_advance(s, event);
         return true;
     }
     if (s->step_order)
@@ -249,7 +272,8 @@ static void search_init(struct search *s, struct step_moment *m, const struct st
 {
     const size_t nodes = v->names.model->nodes;
     *m = (struct step_moment){*named, .node = -1, .cluster = SIZE_MAX, .state = xcalloc(nodes + 1, sizeof *m->state)};
-    *s = (struct search){m, v, steps_create(step_see, s), .finished = xcalloc(nodes + 1, sizeof *s->finished)};
+    *s = (struct search){m, v, steps_create(step_see, s), .finished = xcalloc(nodes + 1, sizeof *s->finished),
+                         .advanced = xcalloc(nodes + 1, sizeof *s->advanced)};
 }
 
 static bool searches_run(struct searches *all, const struct step_view *v, struct drd_error *e)
@@ -267,7 +291,11 @@ static bool searches_run(struct searches *all, const struct step_view *v, struct
     for (struct search *s = all->item; s < all->item + all->count; s++) {
         steps_finish(s->steps);
         steps_destroy(s->steps);
+        for (size_t i = 0; !s->is_reached && i < v->names.model->nodes; i++)
+            node_advance(s, i);
         free(s->finished);
+        free(s->advanced);
+        map_free(&s->advances);
         s->moment->is_cause = s->step_order && s->step_order == s->cause_order;
     }
     raft_model_destroy(model);
