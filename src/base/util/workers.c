@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -76,6 +77,16 @@ int workers_place(const struct workers *w)
         if (!w->worker[i].pid)
             return (int)i;
     return -1;
+}
+
+/* The pages at both ends may hold other data. A failure only costs time. */
+void workers_withhold(void *memory, size_t size, bool is_withheld)
+{
+    const uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
+    const uintptr_t first = ((uintptr_t)memory + page - 1) / page * page,
+                    end = ((uintptr_t)memory + size) / page * page;
+    if (first < end)
+        madvise((void *)first, end - first, is_withheld ? MADV_DONTFORK : MADV_DOFORK);
 }
 
 bool workers_start(struct workers *w, int place, unsigned seconds, void (*job)(void *context, int place, void *result),

@@ -28,6 +28,10 @@ unsigned workers_running(const struct workers *w);
 int workers_place(const struct workers *w); /* where nobody works, -1: everywhere */
 void *workers_result(struct workers *w, int place);
 
+/* While memory is withheld, new workers do not get it and must not touch it. A start costs time for each page that the
+ * worker gets, so a caller withholds what grows with the number of jobs. */
+void workers_withhold(void *memory, size_t size, bool is_withheld);
+
 /* `job` runs in a process of its own, for so many seconds at most; its result begins as zeros. */
 bool workers_start(struct workers *w, int place, unsigned seconds, void (*job)(void *context, int place, void *result),
                    void *context, struct drd_error *e);

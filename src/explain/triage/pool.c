@@ -29,14 +29,25 @@ struct pool {
     struct triage_run **item;
     size_t items, next, done;
     struct triage_run *run[WORKERS_MOST]; /* that each is at */
+    char path[PATH_MAX];                  /* of the run whose worker starts, which may not read `run` */
     const char *cache;
     bool locate;
+
+    /* Runs with several results get them when all workers have ended, so that one array can be withheld from those. */
+    struct deferred {
+        struct triage_run *run;
+        size_t results;
+    } *deferred;
+    size_t deferreds;
+    struct triage_result *result;
+    size_t results;
 };
 
 static void work(void *context, int place, void *result)
 {
     const struct pool *p = context;
-    const char *path = p->run[place]->path;
+    const char *path = p->path;
+    (void)place;
     struct judged *judged = result;
     [[gnu::cleanup(basis_end)]] const struct basis basis = basis_begin();
     large_pages_use();
@@ -85,10 +96,29 @@ static bool start_all(struct pool *p, struct drd_error *e)
 {
     for (int place; p->next < p->items && (place = workers_place(p->workers)) >= 0; p->next++) {
         p->run[place] = p->item[p->next];
+        text_copy(p->run[place]->path, p->path, sizeof p->path);
         if (!workers_start(p->workers, place, SECONDS, work, p, e))
             return false;
     }
     return true;
+}
+
+static void results_defer(struct pool *p, struct triage_run *run, const struct judged *judged)
+{
+    *ARRAY_ADD(p->deferred, p->deferreds) = (struct deferred){run, judged->count};
+    workers_withhold(p->result, p->results * sizeof *p->result, false); /* The array may move. */
+    for (size_t i = 0; i < judged->count; i++)
+        *ARRAY_ADD(p->result, p->results) = judged->result[i];
+    workers_withhold(p->result, p->results * sizeof *p->result, true);
+}
+
+static void deferred_results_set(struct pool *p)
+{
+    workers_withhold(p->result, p->results * sizeof *p->result, false);
+    for (size_t i = 0, first = 0; i < p->deferreds; first += p->deferred[i++].results)
+        triage_run_set(p->deferred[i].run, &p->result[first], p->deferred[i].results);
+    free(p->deferred);
+    free(p->result);
 }
 
 static void take_next(struct pool *p)
@@ -105,7 +135,10 @@ static void take_next(struct pool *p)
         run->cached = false;
     } else if (judged->done) {
         run->cached = judged->cached;
-        triage_run_set(run, judged->result, judged->count);
+        if (judged->count > 1)
+            results_defer(p, run, judged);
+        else
+            triage_run_set(run, judged->result, judged->count);
     } else if (!p->locate) { /* to look for a place may fail: the verdict stays */
         triage_result_died(&run->result, &end);
     }
@@ -124,6 +157,7 @@ static bool run_pool(struct pool *p, unsigned jobs, triage_progress progress, vo
             progress(context, p->done, p->items);
     }
     workers_destroy(p->workers);
+    deferred_results_set(p);
     return good;
 }
 
@@ -144,7 +178,9 @@ bool triage_judge_all(struct triage *t, unsigned jobs, const char *cache, triage
     }
     free(result);
     guess_series_begin(temporary_directory());
+    workers_withhold(t->run, t->runs * sizeof *t->run, true);
     bool good = run_pool(&p, jobs, progress, context, e);
+    workers_withhold(t->run, t->runs * sizeof *t->run, false);
     guess_series_end();
     free(p.item);
     return good;
