@@ -95,11 +95,18 @@ static bool is_green(const struct triage_result *r)
     return !r->red && run_outcome_of(r->kind) == RUN_PASSED;
 }
 
+static int by_group_fingerprint(const void *fingerprint, const void *group)
+{
+    return strcmp(fingerprint, ((const struct triage_group *)group)->least->result.fingerprint);
+}
+
+/* The groups are still in the order of their fingerprints. */
 static void mark_group(struct triage *t, const struct triage_run *run)
 {
-    for (size_t g = 0; g < t->groups; g++)
-        for (size_t i = 0; i < t->group[g].runs; i++)
-            t->group[g].flaky |= t->group[g].run[i] == run;
+    struct triage_group *g =
+        t->groups ? bsearch(run->result.fingerprint, t->group, t->groups, sizeof *g, by_group_fingerprint) : NULL;
+    if (g)
+        g->flaky = true;
 }
 
 static void mark_flaky(struct triage *t, struct triage_run **all, size_t count)

@@ -3,11 +3,13 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "store/commit.h"
 #include "triage/known.h"
 #include "util/alloc.h"
 #include "util/git.h"
+#include "util/map_index.h"
 #include "util/text.h"
 
 /* Older runs say little about the present rate, and the exact test gets slow. */
@@ -46,16 +48,13 @@ static struct timeline timeline_make(const struct triage *t)
 struct commit_list {
     const char **name;
     size_t count;
+    struct map index;
 };
 
-/* Returns `count` if the list lacks the commit. Runs of one commit mostly follow each other, so it looks backwards. */
+/* Returns `count` if the list lacks the commit. */
 static size_t commit_index(const struct commit_list *all, const char *name)
 {
-    for (size_t i = all->count; i > 0; i--) {
-        if (text_is(all->name[i - 1], name))
-            return i - 1;
-    }
-    return all->count;
+    return MIN(map_get_index(&all->index, map_text_key(name)), all->count);
 }
 
 static struct triage_commits commits_of(const struct commit_list *all, const struct triage_group *g)
@@ -120,14 +119,17 @@ void history_commits_find(struct triage *t)
     struct commit_list commits = {0};
     for (size_t i = 0; i < all.runs; i++) {
         const char *name = all.run[i]->result.commit;
-        if (*name && commit_index(&commits, name) == commits.count)
+        if (*name && commit_index(&commits, name) == commits.count) {
+            map_put_index(&commits.index, map_text_key(name), commits.count);
             *ARRAY_ADD(commits.name, commits.count) = name;
+        }
     }
     for (struct triage_group *g = t->group; g < t->group + t->groups; g++) {
         g->commits = commits_of(&commits, g);
         last_good_find(&all, &commits, g);
     }
     free(commits.name);
+    map_fini(&commits.index);
     free(all.run);
 }
 
