@@ -1,6 +1,5 @@
 #include "simulate/damage.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,20 +22,16 @@ struct candidates {
     const struct machine *machine;
     uint32_t node;
     const struct fault *fault;
-    /* The rules for workloads, paths and patterns: unsynced files count too, every family of files is equally likely,
-     * and the fault gets the path and the offset. Other plans keep the runs that they gave in earlier releases. */
-    bool is_thorough;
     struct candidate *file;
     size_t count;
 };
 
 /* Logs are often preallocated with zeros, where damage would mean nothing. */
-static uint64_t used_size(const struct inode *i, bool counts_unsynced)
+static uint64_t used_size(const struct inode *i)
 {
-    const uint64_t end = !counts_unsynced && i->unsynced.is_dirty ? MIN(i->unsynced.size, i->size) : i->size;
     uint64_t size = 0;
-    for (struct page_walk w = {.rest = {0, end}}; content_next_page(i, &w);) {
-        uint64_t last = MIN(end, (w.number + 1) * FILE_PAGE);
+    for (struct page_walk w = {.rest = {0, i->size}}; content_next_page(i, &w);) {
+        uint64_t last = MIN(i->size, (w.number + 1) * FILE_PAGE);
         while (last > w.number * FILE_PAGE && !i->data[last - 1])
             last--;
         if (last > w.number * FILE_PAGE)
@@ -59,7 +54,7 @@ static bool is_data_of_node(const struct candidates *all, const struct inode *i,
 {
     if (i->synced_by == all->node)
         return true;
-    if (!all->is_thorough || i->node != all->node)
+    if (i->node != all->node)
         return false;
     return !text_ends(path, ".pid") && !start_has_output(all->machine, all->node, i);
 }
@@ -71,15 +66,14 @@ static void candidate_add(void *context, struct inode *i, const char *path)
         return;
     if (!i->loaded || !is_data_of_node(all, i, path) || !fault_damages_path(all->fault, path))
         return;
-    const uint64_t size = used_size(i, all->is_thorough);
+    const uint64_t size = used_size(i);
     if (size)
         *ARRAY_ADD(all->file, all->count) = (struct candidate){xstrdup(path), i, size};
 }
 
 static struct candidates candidates_collect(const struct machine *m, uint32_t node, const struct fault *f)
 {
-    const bool is_thorough = workload_output_applies(&m->workload) || f->has_offset || strpbrk(f->file, "/*?");
-    struct candidates all = {.machine = m, .node = node, .fault = f, .is_thorough = is_thorough};
+    struct candidates all = {.machine = m, .node = node, .fault = f};
     files_visit(m, candidate_add, &all);
     return all;
 }
@@ -147,31 +141,19 @@ static void place_note(struct fault *f, const char *path, uint64_t offset)
     f->offset = offset;
 }
 
-/* A name that did not fit the fault's text in earlier releases is left out. */
-static void name_note(struct fault *f, const char *name)
-{
-    const int length = snprintf(NULL, 0, "%s %" PRId64 " %s", f->truncates ? "truncate" : "flip", f->value, name);
-    const bool fits = (size_t)length < sizeof f->how && !strpbrk(name, " \t\r\n#");
-    text_copy(fits ? name : "", f->file, sizeof f->file);
-}
-
 bool damage_do(struct machine *m, uint32_t node, struct fault *f, struct drd_error *e)
 {
     struct candidates all = candidates_collect(m, node, f);
     if (!all.count)
-        return error_set(e, DRD_EXIT_FATAL, "node %s has not %s %s%s", m->node[node].name,
-                         all.is_thorough ? "written" : "synced", *f->file ? "a file named " : "any file", f->file);
+        return error_set(e, DRD_EXIT_FATAL, "node %s has not written %s%s", m->node[node].name,
+                         *f->file ? "a file named " : "any file", f->file);
 
     struct chance c;
     chance_seeded(&c, (uint64_t)f->value, STREAM_DAMAGED_FILE);
-    const struct candidate *file =
-        all.is_thorough ? candidate_by_family(&all, &c) : &all.file[chance_below(&c, all.count)];
+    const struct candidate *file = candidate_by_family(&all, &c);
     const uint64_t offset = file_damage(m, node, file, f);
     *f->how = '\0';
-    if (all.is_thorough)
-        place_note(f, file->path, offset);
-    else
-        name_note(f, text_base_name(file->path));
+    place_note(f, file->path, offset);
     candidates_fini(&all);
     return true;
 }
@@ -183,9 +165,9 @@ bool damage_has_file(const struct machine *m, uint32_t node, const struct fault 
     return all.count;
 }
 
-bool damage_admits(struct machine *m, uint32_t node, bool has_pattern)
+bool damage_admits(struct machine *m, uint32_t node)
 {
-    const struct fault any = {.kind = FAULT_DAMAGE, .file = {has_pattern ? '*' : '\0'}};
+    const struct fault any = {.kind = FAULT_DAMAGE};
     size_t stores = 0;
     size_t damaged = 0;
     for (uint32_t n = 1; n < m->nodes; n++) {

@@ -5,10 +5,10 @@
 #include "simulate/machine.h"
 #include "store/fault.h"
 
-/* Damages one file, and writes its name into the fault. False if the node has no such file. */
+/* Damages one file, and writes its path and the offset into the fault. False if the node has no such file. */
 bool damage_do(struct machine *m, uint32_t node, struct fault *f, struct drd_error *e);
 bool damage_has_file(const struct machine *m, uint32_t node, const struct fault *f); /* that the fault could hit now */
 /* Whether a model may damage this node. It keeps to one minority of the nodes that store files. */
-bool damage_admits(struct machine *m, uint32_t node, bool has_pattern);
+bool damage_admits(struct machine *m, uint32_t node);
 
 #endif

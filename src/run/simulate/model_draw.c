@@ -99,7 +99,7 @@ static void pattern_draw(struct machine *m, uint32_t node, const char *patterns,
 static struct stroke damage_stroke(struct machine *m, const char *a, enum model_kind kind)
 {
     struct stroke s = {fault_of(FAULT_KILL, a, NULL), fault_of(FAULT_RESTART, a, NULL), .ends = true};
-    if (!damage_admits(m, fault_node(m, a), *m->model.kind[kind].files))
+    if (!damage_admits(m, fault_node(m, a)))
         return s;
     s.damage = fault_of(FAULT_DAMAGE, a, NULL);
     s.damage.truncates = kind == MODEL_TRUNCATE;
@@ -190,19 +190,11 @@ static void targets_find(const struct machine *m, enum model_kind kind, struct t
     }
 }
 
-/* Faults of datagrams need datagrams. Only a run with a workload or a single node avoids the kinds that have no target:
- * other runs would draw different faults than they did in earlier releases. */
+/* Faults of datagrams need datagrams. */
 static uint32_t weight_of(const struct machine *m, const struct model *model, enum model_kind kind)
 {
     const bool needs_datagrams = kind == MODEL_LOSE || kind == MODEL_DUPLICATE;
-    if (needs_datagrams && !m->datagrams)
-        return 0;
-    if (!m->workload.ready_at && !has_single_node(m))
-        return model->kind[kind].weight;
-
-    struct targets t;
-    targets_find(m, kind, &t);
-    return t.alloweds ? model->kind[kind].weight : 0;
+    return needs_datagrams && !m->datagrams ? 0 : model->kind[kind].weight;
 }
 
 static enum model_kind kind_draw(struct machine *m, const struct model *model)
@@ -219,11 +211,24 @@ static enum model_kind kind_draw(struct machine *m, const struct model *model)
     return kind;
 }
 
-/* `vary` may have left only partitions to a single node. */
+/* Draws among the kinds that have a target now. */
+static enum model_kind possible_kind_draw(struct machine *m, const struct model *model)
+{
+    struct model possible = *model;
+    for (enum model_kind kind = 0; kind < MODEL_KINDS; kind++) {
+        struct targets t;
+        targets_find(m, kind, &t);
+        if (!t.alloweds)
+            possible.kind[kind].weight = 0;
+    }
+    return kind_draw(m, &possible);
+}
+
+/* `vary` may have left only kinds without a target, such as partitions for a single node. */
 enum model_kind model_kind_draw(struct machine *m, const struct model *model)
 {
-    const enum model_kind kind = kind_draw(m, model);
-    return kind == MODEL_KINDS && (m->workload.ready_at || has_single_node(m)) ? kind_draw(m, m->options.model) : kind;
+    const enum model_kind kind = possible_kind_draw(m, model);
+    return kind == MODEL_KINDS ? possible_kind_draw(m, m->options.model) : kind;
 }
 
 /* The fault is on `target` if that node may get it, and else on any that may. False: there is none. */
@@ -308,10 +313,9 @@ static void model_happens(struct machine *m, void *what)
     model_next(m);
 }
 
-/* Without a workload these events have always shortened the time of busy loops, and old seeds must keep their runs. */
 bool model_hides(const struct machine *m, const struct due *due)
 {
-    return workload_output_applies(&m->workload) && (due->happen == model_happens || due->what == &m->aim);
+    return due->happen == model_happens || due->what == &m->aim;
 }
 
 /* Before the next call of who sent it, or about when it arrives. Mostly to the sender: a leader sends more than others,
@@ -391,7 +395,7 @@ static void strike_only(struct machine *m, uint64_t at, const char *target)
     for (int k = 0; k < MODEL_KINDS; k++)
         if (!lasting.kind[k].lasts)
             lasting.kind[k].weight = 0;
-    enum model_kind kind = kind_draw(m, &lasting);
+    enum model_kind kind = possible_kind_draw(m, &lasting);
     struct stroke s;
     if (!stroke_aim(m, kind, target, &s)) {
         model_next(m);

@@ -107,15 +107,13 @@ static bool shares_polls(const struct search *s)
     return s->polls_briefly && !s->options.has_range && !s->options.shards;
 }
 
-/* A range of seeds must give the runs that it gave in earlier releases. A Go test that is no workload may check the
- * log's length, or have a stub for its snapshots. Some seeds keep the defaults, because only then does a node catch up
- * from a long log. */
+/* A Go test that is no workload may check the log's length, or have a stub for its snapshots. Some seeds keep the
+ * defaults, because only then does a node catch up from a long log. */
 static bool lowers_settings(const struct search *s, uint64_t seed)
 {
     const struct search_options *o = &s->options;
-    const bool is_fixed = o->has_range && !o->is_service;
     const bool is_unit_test = o->is_go_test && !s->has_workload;
-    return o->setting.faults && !is_fixed && !is_unit_test && seed % DEFAULTS_EVERY;
+    return o->setting.faults && !is_unit_test && seed % DEFAULTS_EVERY;
 }
 
 /* All other aimed runs take their settings from a calm run. That of a workload has those of any new seed. */

@@ -40,14 +40,14 @@ printf 'at 0.303 kill a\nat 0.5 restart a\nend 0.6\n' >plan
 world 1 "DRD_NODE=a $struck disk f"
 holds 'kill loses nothing' '/write/ && $1 < 303 { wrote = $4 + 1 } /has/ && $1 > 303 { has = $4 } { ok = has == wrote && wrote > 10 }'
 
-# Damage reaches what was synced. It needs a node that is down, and the run names the file.
+# Damage reaches what was synced. It needs a node that is down, and the run names the file and the offset.
 printf 'at 0.303 kill a\nat 0.4 damage a truncate 6\nat 0.5 restart a\nend 0.6\n' >plan
 world 1 "DRD_NODE=a $struck disk f"
 holds 'a truncated file' '/sync .* ok/ && $1 < 303 { synced = $4 + 1 } /has/ && $1 > 303 { has = $4; torn = $6 } { ok = torn == 1 && has <= synced }'
-"$drd" log --kind fault new.drd | grep -q 'a truncate 6 f' || wrong "the damaged file is not named"
+"$drd" log --kind fault new.drd | grep -q 'a truncate 6 /.*/f [0-9]' || wrong "the damaged file is not named"
 printf 'at 0.3 damage a flip\nat 0.303 kill a\nat 0.4 damage a flip 1 g\nend 0.6\n' >plan
 world 1 "DRD_NODE=a $struck disk f"
-grep -q 'node a is running; kill it' err && grep -q 'has not synced a file named g' err || wrong "no damage was refused"
+grep -q 'node a is running; kill it' err && grep -q 'has not written a file named g' err || wrong "no damage was refused"
 # A model keeps to one minority.
 printf 'from 50ms\nuntil 1s\nevery 50ms\nvary 0\ndamage-flip 500 20ms\ndamage-truncate 500 20ms\n' >model
 expect 124 "$drd" simulate --model model --limit 1 -o damaged.drd -- \

@@ -118,7 +118,9 @@ expect 1 "$drd" explore --faults --runs 1 -- env DRD_NODE=a ./app idle
 # The fourth entry allows the snapshot, which ends at the third if a fault delays the commit.
 grep -q 'snapshot at [34] (with lowered settings)' out || wrong "a search with faults kept the settings"
 expect 1 "$drd" explore --faults --seeds 1..1 -- env DRD_NODE=a ./app idle
-grep -q 'snapshot at 0$' out || wrong "--seeds lowered the settings"
+grep -q 'snapshot at [34] (with lowered settings)' out || wrong "--seeds kept the settings"
+expect 1 "$drd" explore --faults --seeds 4..4 -- env DRD_NODE=a ./app idle
+grep -q 'snapshot at 0$' out || wrong "the fourth seed lowered the settings"
 
 # Named nodes get clocks of their own, which a restart keeps.
 echo 'skews 2' >plan
