@@ -122,7 +122,8 @@ static struct stack *stack_create(const struct run *run, uint32_t process,
                                   uint64_t sequence)
 {
     struct stack *stack = xmalloc(sizeof *stack);
-    *stack = (struct stack){ .store = run->store, .process = run->process, .count = run->processes, .number = process, .sequence = sequence };
+    *stack = (struct stack){ .store = run->store, .process = run->process, .count = run->processes,
+                             .number = process, .sequence = sequence };
     return stack;
 }
 

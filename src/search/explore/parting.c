@@ -102,8 +102,7 @@ static int runs_compare(struct parting *p, const char *first, const char *again,
 {
     RUN_SCOPED *a = run_open(first, e);
     RUN_SCOPED *b = a ? run_open(again, e) : NULL;
-    const int found = b ? compare(p, a, b, e) : -1;
-    return found;
+    return b ? compare(p, a, b, e) : -1;
 }
 
 int parting_find(const char *first, const char *again, char *words, size_t size, struct drd_error *e)

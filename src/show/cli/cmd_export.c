@@ -55,7 +55,8 @@ static bool write_explained(const struct export_format *format, struct export_ru
 {
     struct conclusion c;
     struct explanation x;
-    if (!explanation_read(&x, &c, run_of(run->store, NULL), &(struct conclusion_request){.purpose = no_source ? FOR_ACCOUNT : FOR_ANSWER}, e))
+    const struct conclusion_request request = {.purpose = no_source ? FOR_ACCOUNT : FOR_ANSWER};
+    if (!explanation_read(&x, &c, run_of(run->store, NULL), &request, e))
         return false;
     x.run = run->name;
     run->explanation = &x;

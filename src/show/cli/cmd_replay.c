@@ -148,7 +148,8 @@ static bool debug(struct job *job, bool has_event, struct drd_error *e)
     if (option.dlv) /* also after --gdb, so that it can be added to a command that drd explain printed */
         debugger.client = DEBUGGER_DELVE;
     struct debugger_decision decision;
-    const struct run_view view = {.store = job->run->store, .run = job->run, .process = job->run->process, .count = job->run->processes};
+    const struct run_view view = {.store = job->run->store, .run = job->run, .process = job->run->process,
+                                  .count = job->run->processes};
     if (has_event)
         replay_decision_aim(job->run, &job->until, &debugger, &decision);
     else if (!option.nodes.count)
