@@ -1,5 +1,5 @@
 sources_add(drd_core report/*.c export/*.c COLD *)
-sources_add(drd_cli cli/*.c views/*.c page/*.c
+sources_add(drd_cli cache/*.c cli/*.c doctor/*.c gdb/*.c launch/*.c outputs/*.c page/*.c views/*.c
   EXCEPT cli/main.c cli/file_calls.c
   COLD *)
 

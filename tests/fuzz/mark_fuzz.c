@@ -14,7 +14,7 @@
 #include "answer/answer.h"
 #include "cause/safety.h"
 #include "fingerprint/fingerprint.h"
-#include "protocol/walk.h"
+#include "sources/walk.h"
 #include "verdict/verdict.h"
 
 #define NODES 3

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/walk.h"
+#include "sources/walk.h"
 #include "util/bytes.h"
 
 static const char *protocol_input_path(uint8_t kind)

@@ -6,7 +6,7 @@
 
 #include "formats/fields.h"
 #include "formats/schema.h"
-#include "protocol/generic_parts.h"
+#include "generic/generic_parts.h"
 #include "util/alloc.h"
 
 /* Two nodes speak in turns. */

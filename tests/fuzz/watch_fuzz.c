@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "cause/stack_text.h"
-#include "protocol/watch_guess.h"
-#include "protocol/watch_steps.h"
+#include "printed/watch_guess.h"
+#include "printed/watch_steps.h"
 #include "store/own_probes.h"
 #include "util/alloc.h"
 #include "watch/option.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/walk.h"
+#include "sources/walk.h"
 #include "store/store.h"
 
 #define KEPT (1u << 20) /* of each direction */

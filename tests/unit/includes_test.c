@@ -16,14 +16,15 @@ static const struct area {
     {"base", "util trace store"},
     {"injected", "shim loader preload compat"},
     {"run", "program record replay simulate results suite runner jvm watch"},
-    {"read", "flow formats meaning protocol index checkout merge log syntax failure incident copies"},
+    {"read", "flow formats meaning protocol generic printed requests sources index checkout merge log syntax failure "
+             "incident copies"},
     {"inspect", "tracer waits crash values probe guess hook resident source states debugger code fields machine graph"},
-    {"judge",
-     "raft steps history diff autopsy why verdict cause stall fingerprint hang account promise clients clues question "
-     "proof conclude changes"},
+    {"judge", "raft steps history diff autopsy why moment reasons checks verdict cause stall fingerprint hang account "
+              "promise clients clues question "
+              "proof conclude changes"},
     {"explain", "doc sections screen describe answer triage"},
     {"search", "explore prove diagnose verify native order patch trials catch workload"},
-    {"show", "report export views page cli packaging"},
+    {"show", "report export views page outputs cache gdb doctor launch cli packaging"},
 };
 
 /* A folder, and the folders whose headers it may include beside its own and util. "*" is everybody. A folder inside
@@ -54,76 +55,83 @@ static const struct arrow {
     {"copies", "checkout formats flow store trace"},
     {"formats", ""},
     {"meaning", ""},
-    {"protocol", "meaning suite formats flow store trace"},
+    {"protocol", "sources formats flow store trace"},
+    {"generic", "sources protocol meaning formats flow store trace"},
+    {"printed", "sources protocol meaning flow suite store trace"},
+    {"requests", "protocol formats flow"},
+    {"sources", "requests printed generic protocol formats flow store trace"},
     {"protocol/adapters", "formats protocol flow store trace"},
-    {"index", "protocol simulate store trace"},
+    {"index", "sources generic protocol simulate store trace"},
     {"merge", "protocol failure flow store trace"},
-    {"autopsy", "index failure protocol flow store trace"},
-    {"raft", "protocol flow store trace"},
-    {"raft/rules", "raft protocol flow store trace"},
-    {"steps", "raft protocol flow store trace"},
+    {"autopsy", "sources index failure protocol flow store trace"},
+    {"raft", "sources printed generic protocol flow store trace"},
+    {"raft/rules", "sources printed generic raft protocol flow store trace"},
+    {"steps", "sources raft protocol flow store trace"},
     {"history", "raft protocol flow store trace"},
     {"values", "tracer program store trace"},
-    {"probe", "meaning suite values tracer replay program protocol flow store trace"},
+    {"probe", "sources meaning suite values tracer replay program protocol flow store trace"},
     {"guess", "meaning values probe tracer replay program protocol flow store trace"},
-    {"resident", "hook probe tracer replay program protocol trace"},
+    {"resident", "sources hook probe tracer replay program protocol trace"},
     {"states", "values checkout probe tracer replay program protocol flow store trace"},
     {"log", "results"},
     {"syntax", "runner"},
     {"failure", "syntax runner log results program store trace"},
     {"debugger", "waits tracer failure replay program store trace"},
-    {"incident", "formats failure protocol flow store trace"},
+    {"incident", "requests formats failure protocol flow store trace"},
     {"source", "syntax values probe tracer failure replay program store trace"},
     {"code", "syntax values source probe tracer replay program store trace"},
     {"fields", "code states values source probe tracer program"},
     {"machine", "graph code trace"},
     {"graph", "syntax values code source probe tracer replay program store trace"},
-    {"why",
-     "meaning syntax steps fields values graph code source probe tracer replay program raft protocol flow store trace"},
-    {"verdict",
-     "suite syntax crash steps diff history raft source probe waits incident failure formats protocol flow replay "
-     "store trace"},
-    {"cause", "meaning code steps verdict why source raft probe failure protocol replay program store trace"},
-    {"stall", "cause verdict raft incident protocol simulate store trace"},
-    {"fingerprint", "stall cause verdict raft incident failure simulate store trace"},
-    {"fingerprint/aliases", "fingerprint stall cause verdict incident"},
+    {"why", "sources meaning syntax steps fields values graph code source probe tracer replay program raft protocol "
+            "flow store trace"},
+    {"verdict", "checks reasons moment sources syntax crash steps history raft source probe failure replay store"},
+    {"moment", "steps raft waits incident failure requests formats flow replay store trace"},
+    {"reasons", "verdict diff raft incident protocol flow store trace"},
+    {"checks", "verdict steps raft failure sources generic protocol suite store"},
+    {"cause",
+     "sources printed meaning code steps verdict why source raft probe failure protocol replay program store trace"},
+    {"stall", "reasons moment sources cause verdict raft incident protocol simulate store trace"},
+    {"fingerprint", "moment stall cause verdict raft incident failure simulate store trace"},
+    {"fingerprint/aliases", "moment fingerprint stall cause verdict incident"},
     {"hang", "fingerprint stall cause verdict raft source waits incident replay program store trace"},
-    {"account", "crash hang cause verdict diff raft source waits incident failure protocol replay program store trace"},
-    {"promise", "account fingerprint stall cause verdict history raft copies incident failure log protocol flow "
-                "simulate store"},
+    {"account", "reasons moment crash hang cause verdict diff raft source waits incident failure protocol replay "
+                "program store trace"},
+    {"promise", "reasons moment requests account fingerprint stall cause verdict history raft copies incident failure "
+                "log protocol flow simulate store"},
     {"clients", "verdict history code values tracer flow store"},
-    {"clues", "promise account stall verdict raft incident failure protocol store trace"},
-    {"question", "source clients program promise account stall cause verdict why copies flow replay store"},
+    {"clues", "reasons requests promise account stall verdict raft incident failure protocol store trace"},
+    {"question", "moment source clients program promise account stall cause verdict why copies flow replay store"},
     {"proof", "fingerprint verdict store"},
-    {"conclude",
-     "suite steps proof question clients clues promise account hang fingerprint stall cause verdict autopsy raft "
-     "states "
-     "source guess probe waits tracer incident failure protocol simulate replay runner program store trace"},
-    {"diff", "steps simulate replay raft protocol flow store trace"},
-    {"changes", "verdict raft source syntax values probe tracer suite program store trace"},
+    {"conclude", "checks moment sources requests printed suite steps proof question clients clues promise account hang "
+                 "fingerprint stall cause verdict autopsy raft states source guess probe waits tracer incident failure "
+                 "protocol simulate replay runner program store trace"},
+    {"conclude/aliases", "conclude fingerprint moment raft sources store"},
+    {"diff", "sources generic steps simulate replay raft protocol flow store trace"},
+    {"changes", "checks verdict raft source syntax values probe tracer suite program store trace"},
     {"doc", "source"},
-    {"sections", "raft steps doc proof account hang cause verdict log program"},
-    {"screen",
-     "incident steps sections doc conclude proof question clues promise account hang stall cause verdict raft source "
-     "log flow replay store"},
-    {"describe", "question clients history screen sections conclude clues promise account hang stall cause verdict "
-                 "autopsy raft states failure program"},
-    {"answer", "describe screen sections doc conclude proof clues promise account hang stall cause verdict autopsy "
-               "history source failure simulate store"},
+    {"sections", "checks reasons raft steps doc proof account hang cause verdict log program"},
+    {"screen", "checks reasons moment incident steps sections doc conclude proof question clues promise account hang "
+               "stall cause verdict raft source log flow replay store"},
+    {"describe", "checks reasons moment question clients history screen sections conclude clues promise account hang "
+                 "stall cause verdict autopsy raft states failure program"},
+    {"answer", "checks reasons describe screen sections doc conclude proof clues promise account hang stall cause "
+               "verdict autopsy history source failure simulate store"},
     {"triage",
-     "answer describe screen sections doc conclude proof promise account hang fingerprint cause verdict "
+     "checks moment answer describe screen sections doc conclude proof promise account hang fingerprint cause verdict "
      "simulate source guess waits autopsy incident failure diff history raft protocol flow runner store trace"},
-    {"report", "steps answer doc fingerprint verdict diff raft protocol store"},
+    {"report", "checks sources steps answer doc fingerprint verdict diff raft protocol store"},
     {"explore",
      "source doc promise account fingerprint cause verdict waits guess probe diff triage simulate tracer replay "
      "program incident failure history raft protocol flow runner store trace watch"},
     {"prove",
      "proof fingerprint verdict explore triage simulate incident failure history raft protocol flow store trace"},
-    {"diagnose", "sections conclude account verdict source runner record explore triage simulate tracer replay program "
-                 "incident failure history raft protocol flow store trace"},
+    {"diagnose", "moment sections conclude account verdict source runner record explore triage simulate tracer replay "
+                 "program incident failure history raft protocol flow store trace"},
     {"verify", "source doc promise account verdict diagnose explore triage simulate replay program diff failure runner "
                "checkout protocol flow store trace waits jvm watch"},
-    {"export", "steps answer sections doc account verdict incident failure history raft protocol flow store trace"},
+    {"export",
+     "sources steps answer sections doc account verdict incident failure history raft protocol flow store trace"},
     {"native", "fingerprint source syntax runner failure program store trace"},
     {"patch", "syntax native diagnose triage source failure replay runner store"},
     {"order", "values native explore probe tracer runner program store trace"},
@@ -137,15 +145,18 @@ static const struct arrow {
     {"jvm", "trace"},
     {"watch", "jvm store trace"},
     {"jvm/agent", "jvm trace"},
-    {"views",
-     "changes clients history fields log export report patch verify explore answer screen sections doc conclude cause "
-     "verdict why diff steps formats "
-     "raft code source probe tracer failure incident index protocol flow runner simulate replay record program "
-     "store trace"},
-    {"page",
-     "views report clients fields graph question steps answer describe screen sections doc conclude proof promise "
-     "account hang fingerprint stall cause verdict why source autopsy incident failure diff history raft protocol flow "
-     "store trace"},
+    {"views", "prove account sources generic changes clients history fields log export report patch verify explore "
+              "answer screen sections doc conclude cause verdict why diff steps formats raft code source probe tracer "
+              "failure incident index protocol flow runner simulate replay record program store trace"},
+    {"page", "reasons sources views report clients fields graph question steps answer describe screen sections doc "
+             "conclude proof promise account hang fingerprint stall cause verdict why source autopsy incident failure "
+             "diff history raft protocol flow store trace"},
+    {"outputs", "launch explore conclude stall moment waits failure index sources printed generic replay store"},
+    {"cache", "views triage account why runner store trace"},
+    {"gdb", "cli views conclude cause verdict steps debugger source sources replay store trace"},
+    {"doctor", "catch replay record store trace"},
+    {"launch", "cli views workload catch verify explore triage answer conclude stall guess jvm runner simulate replay "
+               "record program store"},
     {"cli", "*"},
     {"packaging", ""}, /* no code */
 };
@@ -323,7 +334,7 @@ static void the_test_itself_sees_violations(void **state)
     assert_true(allowed("raft/rules/votes.c", "raft/rule.h"));
     assert_false(allowed("raft/model.c", "raft/rules/votes.h"));
     assert_false(allowed("cli/cmd_log.c", "protocol/adapters/etcd.h"));
-    assert_true(reads_with_own_numbers("verdict/ends.c", true, false));
+    assert_true(reads_with_own_numbers("moment/ends.c", true, false));
     assert_false(reads_with_own_numbers("record/children.c", true, true));
     assert_false(reads_with_own_numbers("shim/gate.c", true, false));
     assert_true(adapter_allowed("protocol/adapters/etcd_db.c", "protocol/adapters/etcd.h"));

@@ -9,12 +9,12 @@
 /* The numbers are stored. */
 enum derived_kind {
     DERIVED_NONE = 0,       /* a result without records */
-    DERIVED_FACT = 1,       /* a probed fact: protocol/probed.h */
+    DERIVED_FACT = 1,       /* a probed fact: sources/probed.h */
     DERIVED_PLAIN_TEXT = 2, /* bytes of a connection before encryption; `position` is their offset */
-    DERIVED_GENERIC = 3,    /* messages that were read by their field names: protocol/generic.h */
-    DERIVED_STATE = 4,      /* a fact of a printed line: protocol/state.h */
-    DERIVED_JOIN = 5,       /* the ids that two sources give a node: protocol/source_join.h */
-    DERIVED_PLACE = 6,      /* where a change of a state line was made: protocol/state_places.h */
+    DERIVED_GENERIC = 3,    /* messages that were read by their field names: generic/generic.h */
+    DERIVED_STATE = 4,      /* a fact of a printed line: printed/state.h */
+    DERIVED_JOIN = 5,       /* the ids that two sources give a node: sources/source_join.h */
+    DERIVED_PLACE = 6,      /* where a change of a state line was made: printed/state_places.h */
 };
 
 struct derived_record {

@@ -28,7 +28,7 @@ bool redact_streams(struct store *run, struct store *out, const struct redact_ke
 /* What a run holds. Ask this, and not redact_is, to decide how to read it. */
 enum store_content {
     STORE_STREAMS, /* system calls with their data: it can be replayed, and adapters can read it */
-    STORE_FACTS,   /* stored Raft facts in their place (protocol/facts.h) */
+    STORE_FACTS,   /* stored Raft facts in their place (sources/facts.h) */
 };
 bool store_has(struct store *s, enum store_content content);
 

@@ -15,7 +15,7 @@
  *   origins   each question about a replay probes the run again, to find where its facts were read (probe/origins.h)
  *   reads     probes that drd evaluates keep no copies of memory, bind no fields (values/value.h), and read all of
  *             a log at each change (probe/sample.c); hooks queue no hits (tracer/queue.h)
- *   answer    drd explain and drd report use or store no cached answer (cli/cached_answer.h), nor drd why a graph
+ *   answer    drd explain and drd report use or store no cached answer (cache/cached_answer.h), nor drd why a graph
  *   tracers   each question of a command replays from the start (tracer/keep.h)
  *   waypoints each replay that compares state machines stops at every apply (states/waypoints.c)
  *   layout    the model reads a run twice if its probed nodes share a process (raft/read.c)

@@ -1,8 +1,8 @@
 /* Finds the secrets in environment variables, commands and credential files, and keeps them out of all that DRD
  * prints. store/mask.h keeps them out of runs.
  *
- * stdout, stderr and the files of cli/output.h are masked already. Open any other file that people read or upload with
- * secret_fopen. */
+ * stdout, stderr and the files of outputs/output.h are masked already. Open any other file that people read or upload
+ * with secret_fopen. */
 #ifndef DRD_UTIL_SECRET_H
 #define DRD_UTIL_SECRET_H
 

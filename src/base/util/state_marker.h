@@ -1,4 +1,4 @@
-/* A line in which a node prints its state is data for protocol/state.h. No reader of logs takes it for a message. */
+/* A line in which a node prints its state is data for printed/state.h. No reader of logs takes it for a message. */
 #ifndef DRD_UTIL_STATE_MARKER_H
 #define DRD_UTIL_STATE_MARKER_H
 

@@ -19,10 +19,10 @@
 #include "sections/tests.h"
 #include "stall/stall.h"
 #include "util/text.h"
-#include "verdict/member_ids.h"
+#include "reasons/member_ids.h"
 #include "verdict/names.h"
 #include "verdict/verdict.h"
-#include "verdict/checked.h"
+#include "checks/checked.h"
 
 static void replay_add(struct diagnostic *d, const struct verdict *v, const char *run)
 {

@@ -7,14 +7,14 @@
 
 #include "account/account.h"
 #include "answer/answer.h"
+#include "checks/checked.h"
+#include "checks/test_checks.h"
 #include "conclude/states.h"
 #include "describe/beside.h"
 #include "sections/tests.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/checked.h"
 #include "verdict/names.h"
-#include "verdict/test_checks.h"
 
 #define NODES_NAMED 5
 #define GAPS_SHOWN 3 /* of one kind */

@@ -6,12 +6,12 @@
 #include "account/account.h"
 #include "answer/answer.h"
 #include "answer/outcome.h"
+#include "checks/test_checks.h"
 #include "conclude/states.h"
 #include "doc/fold.h"
 #include "screen/parts.h"
 #include "sections/tests.h"
 #include "util/text.h"
-#include "verdict/test_checks.h"
 
 #define LABEL_COLUMNS 14 /* "not checked:  " */
 

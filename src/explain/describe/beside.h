@@ -5,8 +5,8 @@
 #include "describe/describe.h"
 #include "hang/hang.h"
 #include "promise/loss.h"
+#include "reasons/reason.h"
 #include "states/states.h"
-#include "verdict/reason.h"
 
 #define STALL_LINES 10 /* of a cause that are printed */
 

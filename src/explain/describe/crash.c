@@ -2,8 +2,8 @@
 #include "account/account.h"
 #include "describe/beside.h"
 #include "failure/node_list.h"
+#include "moment/ends.h"
 #include "util/text.h"
-#include "verdict/ends.h"
 
 void crash_site_summarize(struct summary *out, const struct conclusion *c, const struct run *run)
 {

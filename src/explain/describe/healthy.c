@@ -1,5 +1,6 @@
 /* A run in which nothing failed, and the VERDICT of any run without a violation. */
 #include "account/account.h"
+#include "checks/checked.h"
 #include "clues/clues.h"
 #include "conclude/states.h"
 #include "describe/beside.h"
@@ -7,7 +8,6 @@
 #include "sections/raft.h"
 #include "stall/stall.h"
 #include "util/text.h"
-#include "verdict/checked.h"
 
 static bool has_cluster(const struct verdict *v)
 {

@@ -9,10 +9,10 @@
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
 #include "promise/requests.h"
+#include "reasons/incident_words.h"
 #include "screen/diagnostic.h"
 #include "util/text.h"
 #include "util/units.h"
-#include "verdict/incident_words.h"
 #include "verdict/names.h"
 
 #define COPIES_SHOWN 10

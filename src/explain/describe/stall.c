@@ -4,6 +4,7 @@
 
 #include "account/account.h"
 #include "account/exit_groups.h"
+#include "checks/test_checks.h"
 #include "conclude/candidates.h"
 #include "describe/beside.h"
 #include "describe/describe.h"
@@ -12,7 +13,6 @@
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/names.h"
-#include "verdict/test_checks.h"
 
 const char *stall_title(const struct stall *s)
 {

@@ -5,6 +5,7 @@
 #include "account/account.h"
 #include "cause/cause.h"
 #include "cause/safety.h"
+#include "checks/test_checks.h"
 #include "describe/beside.h"
 #include "describe/describe.h"
 #include "raft/stall.h"
@@ -15,7 +16,6 @@
 #include "verdict/data_words.h"
 #include "verdict/grade_words.h"
 #include "verdict/names.h"
-#include "verdict/test_checks.h"
 
 /* ---- the first screen ---- */
 

@@ -2,10 +2,10 @@
 #include <stdlib.h>
 
 #include "account/account.h"
+#include "reasons/incident_words.h"
 #include "screen/parts.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/incident_words.h"
 #include "verdict/verdict.h"
 
 /* The result is to be freed. */

@@ -8,10 +8,10 @@
 #include "conclude/failed_tests.h"
 #include "conclude/reproduce.h"
 #include "log/quote.h"
+#include "moment/last_steps.h"
 #include "screen/parts.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/last_steps.h"
 
 #define NODE_LINES 3
 #define ROWS_AFTER 6 /* for the heading of the last lines, "DRD found no cause" and the commands */

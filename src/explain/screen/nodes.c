@@ -5,11 +5,11 @@
 
 #include "account/account.h"
 #include "incident/incident.h"
+#include "moment/last_steps.h"
 #include "screen/parts.h"
 #include "steps/step_words.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/last_steps.h"
 
 #define UNSEEN "-"
 

@@ -6,13 +6,13 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "moment/last_steps.h"
 #include "screen/parts.h"
 #include "screen/repeats.h"
 #include "stall/span.h"
 #include "steps/step_words.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/last_steps.h"
 
 struct pair {
     int node, peer; /* `peer` may be -1 */

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "account/account.h"
+#include "moment/last_steps.h"
 #include "promise/promise.h"
 #include "screen/parts.h"
 #include "screen/repeats.h"
@@ -11,7 +12,6 @@
 #include "steps/step_words.h"
 #include "util/text.h"
 #include "util/units.h"
-#include "verdict/last_steps.h"
 #include "verdict/names.h"
 
 #define ONSET_SLACK (50 * MILLISECOND) /* Times are shown in tenths of a second. */

@@ -6,13 +6,13 @@
 #include "account/exit_groups.h"
 #include "log/last_lines.h"
 #include "log/quote.h"
+#include "moment/last_steps.h"
 #include "screen/diagnostic.h"
 #include "screen/parts.h"
 #include "stall/span.h"
 #include "steps/step_words.h"
 #include "util/text.h"
 #include "util/units.h"
-#include "verdict/last_steps.h"
 #include "verdict/verdict.h"
 
 #define STEPS_SHOWN 8

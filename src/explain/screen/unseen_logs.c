@@ -1,6 +1,6 @@
 /* What the first screen says about the parts of Raft that DRD did not read. */
+#include "checks/checked.h"
 #include "screen/parts.h"
-#include "verdict/checked.h"
 
 #define WATCH_ADVICE                                                                                                   \
     "make a new run with --watch-state, which reads the logs (\"Check your own Raft\" in docs/own-raft.md)"

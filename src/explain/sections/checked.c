@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checks/checked.h"
+#include "checks/test_checks.h"
 #include "doc/fold.h"
 #include "sections/raft.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/checked.h"
-#include "verdict/test_checks.h"
 
 #define CLUSTERS_SHOWN 6
 #define GAPS_SHOWN 8 /* of one kind */

@@ -3,10 +3,10 @@
 
 #include "account/account.h"
 #include "account/exit_groups.h"
+#include "reasons/incident_words.h"
 #include "sections/account.h"
 #include "util/text.h"
 #include "verdict/conclusion.h"
-#include "verdict/incident_words.h"
 
 #define CHANGES_SHOWN 2
 #define ROW_TEXT 1100

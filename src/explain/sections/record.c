@@ -2,9 +2,9 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "checks/checked.h"
 #include "raft/needs.h"
 #include "sections/raft.h"
-#include "verdict/checked.h"
 
 static const char *const unity_ids[UNITIES] = {[UNITY_ASSUMED] = "assumed",
                                                [UNITY_DECLARED] = "declared",

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checks/checked.h"
 #include "raft/grade.h"
 #include "raft/rule.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/checked.h"
 
 #define NAME_COLUMNS_MOST 80 /* A longer name moves the rest of its row. */
 #define ENDINGS (TEST_STOPPED + 1)

@@ -2,8 +2,8 @@
 #ifndef DRD_SECTIONS_TESTS_H
 #define DRD_SECTIONS_TESTS_H
 
+#include "checks/test_checks.h"
 #include "doc/doc.h"
-#include "verdict/test_checks.h"
 
 #define TESTS_SHOWN 12 /* where the table is not the subject */
 

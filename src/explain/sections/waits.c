@@ -5,9 +5,9 @@
 
 #include "account/account.h"
 #include "hang/hang.h"
+#include "reasons/reason.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/reason.h"
 #include "verdict/verdict.h"
 
 #define DETAIL_INDENT 2

@@ -11,11 +11,11 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "checks/seen.h"
 #include "conclude/purpose.h"
 #include "util/basis.h"
 #include "util/error.h"
 #include "util/rates.h"
-#include "verdict/seen.h"
 
 /* What a run is, the worst first: a run is one of them, the first that fits. */
 enum triage_kind {

@@ -3,7 +3,7 @@
 set(SRC ${PROJECT_SOURCE_DIR}/src)
 file(GLOB ENGINE_SOURCES CONFIGURE_DEPENDS ${SRC}/inspect/probe/*.c ${SRC}/inspect/values/*.c)
 list(FILTER ENGINE_SOURCES EXCLUDE REGEX "/(apply|decrypt|fault_sites|layout|moves|origins_(encoding|read|stored)|process_files|resident|rows|shipped|succession|tls_keys)\\.c$")
-foreach(name read/protocol/client read/protocol/entry read/protocol/facts read/protocol/names read/protocol/sample_log
+foreach(name read/protocol/client read/protocol/entry read/sources/facts read/protocol/names read/sources/sample_log
     run/program/go run/program/go_file
     run/program/go_types run/program/pclntab base/store/fault base/util/alloc base/util/args base/util/buffer base/util/error
     base/util/map base/util/secret_value base/util/text base/util/text_parts base/util/textfile
@@ -12,7 +12,7 @@ foreach(name read/protocol/client read/protocol/entry read/protocol/facts read/p
 endforeach()
 add_library(drd_engine OBJECT ${ENGINE_SOURCES})
 set(HOT_SOURCES ${ENGINE_SOURCES})
-list(FILTER HOT_SOURCES INCLUDE REGEX "/src/(read/protocol/[^/]+|base/store/[^/]+|base/util/map\\.c)$")
+list(FILTER HOT_SOURCES INCLUDE REGEX "/src/(read/(protocol|sources)/[^/]+|base/store/[^/]+|base/util/map\\.c)$")
 set_source_files_properties(${HOT_SOURCES} PROPERTIES COMPILE_OPTIONS ${HEAVY_OPTIMIZATION})
 set_target_properties(drd_engine PROPERTIES EXPORT_COMPILE_COMMANDS OFF) # The linter sees these files in drd_core.
 target_include_directories(drd_engine PUBLIC ${AREAS} ${PUBLIC_HEADERS} ${DEPS_INCLUDE_DIRS})

@@ -1,5 +1,5 @@
 /* A sample shows the field of the vote, and not the act of voting. Each process is replayed alone, so only the end
- * shows what the field meant. protocol/state_node.c decides the same for printed lines. */
+ * shows what the field meant. printed/state_node.c decides the same for printed lines. */
 #include <stdlib.h>
 
 #include "probe/call_samples.h"

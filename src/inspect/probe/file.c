@@ -4,7 +4,7 @@
 #include <string.h>
 #include <xxhash.h>
 
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "store/fault.h"
 #include "trace/message_mark.h"
 #include "util/alloc.h"

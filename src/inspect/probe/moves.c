@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/facts.h"
+#include "sources/facts.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

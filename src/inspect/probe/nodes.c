@@ -16,7 +16,7 @@
 #include "probe/strays.h"
 #include "probe/table.h"
 #include "probe/test_writes.h"
-#include "protocol/facts.h"
+#include "sources/facts.h"
 #include "store/own_probes.h"
 #include "tracer/queue.h"
 #include "util/alloc.h"

@@ -6,7 +6,7 @@
 #include "probe/kin.h"
 #include "probe/session.h"
 #include "probe/tests.h"
-#include "protocol/sample_log.h"
+#include "sources/sample_log.h"
 
 /* One life of a node: a struct of the program, from `born` to `gone`. */
 struct life {

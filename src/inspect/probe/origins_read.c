@@ -7,7 +7,7 @@
 #include "probe/moves.h"
 #include "probe/origins_stored.h"
 #include "probe/resident.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "store/mask.h"
 #include "store/own_probes.h"
 #include "trace/slow.h"

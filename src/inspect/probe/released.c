@@ -5,7 +5,7 @@
 
 #include "probe/draft.h"
 #include "probe/statements.h"
-#include "protocol/facts.h"
+#include "sources/facts.h"
 
 /* A bug may leave a node some terms behind its entries. The words that malloc puts into freed memory are far higher. */
 #define TERMS_AHEAD_MOST (1u << 16)

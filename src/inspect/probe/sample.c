@@ -10,7 +10,7 @@
 #include "probe/log_end.h"
 #include "probe/released.h"
 #include "probe/statements.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "values/rust_value.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "probe/nodes.h"
-#include "protocol/storage.h"
+#include "sources/storage.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

@@ -3,7 +3,7 @@
 #define DRD_PROBE_TLS_KEYS_H
 
 #include "probe/session.h"
-#include "protocol/plain_text.h"
+#include "sources/plain_text.h"
 
 /* Adds the keys of the process with this index to `party`. If the replay started and then failed, this sets
  * `has_failed`, and the keys up to that point are there. */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "probe/nodes.h"
-#include "protocol/facts.h"
+#include "sources/facts.h"
 #include "util/text.h"
 
 #define ROLE_LEADER 2

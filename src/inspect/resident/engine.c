@@ -5,8 +5,8 @@
 #include "hook/hook.h"
 #include "probe/resident.h"
 #include "protocol/entry_names.h"
-#include "protocol/facts.h"
 #include "resident/heap.h"
+#include "sources/facts.h"
 #include "util/alloc.h"
 
 #define START ((const struct resident_start *)RESIDENT_START)
@@ -68,7 +68,7 @@ bool tracer_float_registers(struct tracer *t, uint32_t tid, uint8_t out[TRACER_F
     return true;
 }
 
-/* ---- what protocol/facts.c needs ---- */
+/* ---- what sources/facts.c needs ---- */
 
 /* A fact gets its protocol when drd stores it. */
 const char *protocol_name(const char *name)

@@ -10,11 +10,11 @@
 #include "account/panics.h"
 #include "failure/threads.h"
 #include "log/problem.h"
+#include "moment/ends.h"
+#include "moment/observed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/conclusion.h"
-#include "verdict/ends.h"
-#include "verdict/observed.h"
 
 void account_item(const struct failure_item *item, char *out, size_t size)
 {

@@ -4,11 +4,11 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "moment/observed.h"
+#include "reasons/incident_words.h"
 #include "trace/spool.h"
 #include "util/text.h"
 #include "verdict/conclusion.h"
-#include "verdict/incident_words.h"
-#include "verdict/observed.h"
 
 #define ANSWER_WORDS 100
 #define LINE_SHORTEST 16 /* a shorter last line belongs to the line before it */

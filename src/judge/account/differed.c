@@ -2,9 +2,9 @@
 
 #include <string.h>
 
+#include "reasons/incident_words.h"
 #include "trace/numbers.h"
 #include "util/text.h"
-#include "verdict/incident_words.h"
 
 #define SLOWER 10            /* times ... */
 #define SLOWER_BY 100000000u /* ... and ns by which a sync takes longer on a disk that is slower */

@@ -3,7 +3,7 @@
 #define DRD_ACCOUNT_DIFFERED_H
 
 #include "diff/inputs.h"
-#include "verdict/observed.h"
+#include "moment/observed.h"
 
 struct differed {
     char text[700]; /* "": nothing that matters */

@@ -9,7 +9,7 @@
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/ends.h"
+#include "moment/ends.h"
 #include "util/units.h"
 #include "verdict/conclusion.h"
 

@@ -4,7 +4,7 @@
 
 #include "incident/exits.h"
 #include "protocol/protocol.h"
-#include "verdict/incident_words.h"
+#include "reasons/incident_words.h"
 
 #define EXIT_GROUPS_MOST 16
 #define EXIT_GROUPS_SHOWN 3

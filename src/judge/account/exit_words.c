@@ -7,13 +7,13 @@
 #include "account/account.h"
 #include "account/exit_groups.h"
 #include "protocol/fact_words.h"
+#include "reasons/incident_words.h"
+#include "reasons/reason.h"
 #include "util/alloc.h"
 #include "util/sentence.h"
 #include "util/text.h"
 #include "util/units.h"
 #include "verdict/conclusion.h"
-#include "verdict/incident_words.h"
-#include "verdict/reason.h"
 
 #define NODES_NAMED 5
 

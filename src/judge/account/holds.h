@@ -2,11 +2,11 @@
 #ifndef DRD_ACCOUNT_HOLDS_H
 #define DRD_ACCOUNT_HOLDS_H
 
+#include "cause/shrunk.h"
 #include "store/store.h"
 #include "trace/record.h"
 #include "trace/schedule.h"
 #include "util/json.h"
-#include "verdict/shrunk.h"
 
 #define HOLDS_SHOWN 3
 

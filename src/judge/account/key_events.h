@@ -4,8 +4,8 @@
 
 #include <stdio.h>
 
+#include "reasons/incident_words.h"
 #include "util/json.h"
-#include "verdict/incident_words.h"
 
 #define KEY_EVENTS_MOST 10
 

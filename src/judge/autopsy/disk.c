@@ -8,7 +8,7 @@
 #include "autopsy/mapping.h"
 #include "protocol/database.h"
 #include "util/map.h"
-#include "protocol/walk.h"
+#include "sources/walk.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/search.h"

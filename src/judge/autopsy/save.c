@@ -8,7 +8,7 @@
 
 #include "index/index.h"
 #include "index/redact.h"
-#include "protocol/facts.h"
+#include "sources/facts.h"
 #include "util/text.h"
 #include "util/version.h"
 

@@ -8,8 +8,8 @@
 #include "cause/cause.h"
 #include "protocol/protocol.h"
 #include "protocol/transit.h"
-#include "protocol/walk.h"
 #include "raft/marked.h"
+#include "sources/walk.h"
 #include "util/alloc.h"
 #include "util/clocks.h"
 

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cause/shrunk.h"
 #include "util/alloc.h"
-#include "verdict/shrunk.h"
 
 enum field { KIND, LENGTH, PLACE, ROUND, VISIT, FAULT, FROM, TO }; /* of TRACE_HOLD */
 

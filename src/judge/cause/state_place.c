@@ -6,7 +6,7 @@
 #include "cause/rule_question.h"
 #include "cause/stack_text.h"
 #include "drd/drd.h"
-#include "protocol/state_places.h"
+#include "printed/state_places.h"
 #include "util/search.h"
 #include "util/text.h"
 

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "checks/test_checks.h"
 #include "program/test_names.h"
 #include "raft/properties.h"
 #include "source/files.h"
@@ -10,7 +11,6 @@
 #include "tracer/tracer_stack.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/test_checks.h"
 
 /* ---- without a replay ---- */
 

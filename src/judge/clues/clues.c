@@ -6,10 +6,10 @@
 
 #include "account/account.h"
 #include "clues/clue_search.h"
+#include "reasons/member_ids.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/member_ids.h"
 
 static const struct stalls *stalls_with_causes(const struct conclusion *c)
 {

@@ -3,8 +3,8 @@
 #ifndef DRD_CLUES_CLUES_H
 #define DRD_CLUES_CLUES_H
 
+#include "reasons/reason.h"
 #include "verdict/claim.h"
-#include "verdict/reason.h"
 
 struct conclusion;
 struct run;

@@ -4,10 +4,10 @@
 #include <sys/param.h>
 
 #include "clues/clue_search.h"
+#include "reasons/activity_reasons.h"
 #include "stall/link.h"
 #include "stall/stall.h"
 #include "util/units.h"
-#include "verdict/activity_reasons.h"
 
 #define LAST_PERIOD (5 * SECOND) /* before the end, in which a node's activity is examined */
 

@@ -8,14 +8,14 @@
 #include "clues/clue_search.h"
 #include "log/digest.h"
 #include "log/quote.h"
-#include "protocol/latency.h"
 #include "raft/stall.h"
+#include "reasons/activity_reasons.h"
+#include "requests/latency.h"
 #include "stall/link.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
-#include "verdict/activity_reasons.h"
 
 #define SHORTEST (SECOND / 4)
 #define FACTOR 20 /* times the median of its kind */

@@ -2,12 +2,12 @@
 
 #include <unistd.h>
 
-#include "protocol/state.h"
+#include "checks/checked.h"
+#include "printed/state.h"
 #include "replay/recorded_file.h"
 #include "runner/cargo_capture.h"
 #include "store/redact.h"
 #include "util/map.h"
-#include "verdict/checked.h"
 
 static bool process_captures_state(struct store *s, const struct store_process *p)
 {

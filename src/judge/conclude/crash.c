@@ -9,13 +9,13 @@
 #include "account/account.h"
 #include "conclude/failed_tests.h"
 #include "fingerprint/fingerprint.h"
+#include "moment/ends.h"
 #include "program/go.h"
 #include "promise/promise.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
-#include "verdict/ends.h"
 
 #define ALIKE_MOST 3
 #define STAMP_LAG (SECOND / 500) /* A script that waited for the node may have the earlier time: store/causal.h */

@@ -8,6 +8,7 @@
 
 #include "account/account.h"
 #include "cause/safety.h"
+#include "checks/test_checks.h"
 #include "conclude/crash.h"
 #include "conclude/quotation.h"
 #include "conclude/subject.h"
@@ -20,7 +21,6 @@
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
-#include "verdict/test_checks.h"
 
 #define STORED_OTHERS "other_fingerprints"
 #define GO_PANICKED W_EXITCODE(2, 0)

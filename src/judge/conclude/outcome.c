@@ -11,12 +11,12 @@
 #include "conclude/reading.h"
 #include "conclude/subject.h"
 #include "fingerprint/fingerprint.h"
+#include "moment/ends.h"
 #include "promise/exhaustion.h"
 #include "promise/promise.h"
 #include "promise/refusal.h"
 #include "promise/unchecked.h"
 #include "stall/stall.h"
-#include "verdict/ends.h"
 
 /* --- crash --- */
 

@@ -3,26 +3,26 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "checks/checked.h"
 #include "fingerprint/fingerprint.h"
+#include "printed/state.h"
+#include "printed/watch.h"
 #include "probe/decrypt.h"
 #include "probe/origins_stored.h"
 #include "probe/probe.h"
-#include "protocol/plain_text.h"
-#include "protocol/probed.h"
-#include "protocol/source_join.h"
-#include "protocol/sources.h"
-#include "protocol/state.h"
-#include "protocol/watch.h"
 #include "raft/read.h"
 #include "raft/rule.h"
 #include "replay/improve.h"
+#include "sources/plain_text.h"
+#include "sources/probed.h"
+#include "sources/source_join.h"
+#include "sources/sources.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
-#include "verdict/checked.h"
 
 #define FORMER_NAMES "probes_aliases" /* of the run: its fingerprints with probed facts that were replaced */
 #define UNFIT_FACT "probes_unfit_3"   /* of the run: why no file for C applied. Raise the number with those files. */

@@ -9,6 +9,7 @@
 #include "cause/inside.h"
 #include "cause/library.h"
 #include "cause/safety.h"
+#include "checks/checked.h"
 #include "conclude/captured_lines.h"
 #include "conclude/choice.h"
 #include "conclude/pass.h"
@@ -16,7 +17,9 @@
 #include "conclude/probing.h"
 #include "fingerprint/aliases.h"
 #include "incident/incident.h"
-#include "protocol/latency.h"
+#include "moment/ends.h"
+#include "moment/last_steps.h"
+#include "requests/latency.h"
 #include "simulate/simulate.h"
 #include "source/check_mark.h"
 #include "steps/step_index.h"
@@ -28,9 +31,6 @@
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
-#include "verdict/checked.h"
-#include "verdict/ends.h"
-#include "verdict/last_steps.h"
 
 #define OBSERVERS_MOST 8
 #define CUTS_APART (60 * SECOND) /* at most, for runs that are copied one after another */

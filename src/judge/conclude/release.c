@@ -5,6 +5,7 @@
 #include "account/account.h"
 #include "autopsy/report.h"
 #include "cause/inside.h"
+#include "checks/test_checks.h"
 #include "clients/checked.h"
 #include "clues/clues.h"
 #include "conclude/failed_tests.h"
@@ -12,14 +13,13 @@
 #include "conclude/states.h"
 #include "hang/hang.h"
 #include "incident/incident.h"
+#include "moment/last_steps.h"
+#include "moment/observed.h"
 #include "promise/promise.h"
-#include "protocol/latency.h"
 #include "question/first_answer.h"
+#include "requests/latency.h"
 #include "stall/stall.h"
 #include "steps/step_index.h"
-#include "verdict/last_steps.h"
-#include "verdict/observed.h"
-#include "verdict/test_checks.h"
 
 static void verdict_fini(struct verdict *v)
 {

@@ -2,13 +2,13 @@
 
 #include "account/account.h"
 #include "cause/cause.h"
+#include "checks/test_checks.h"
 #include "clients/checked.h"
 #include "conclude/failed_tests.h"
+#include "moment/last_steps.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
 #include "stall/span.h"
-#include "verdict/last_steps.h"
-#include "verdict/test_checks.h"
 
 static bool precedes_violation(const struct moment *m, const struct run *run, const struct verdict *v)
 {

@@ -7,7 +7,7 @@
 #include <xxhash.h>
 
 #include "diff/align.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 #include "util/search.h"
 #include "util/text.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "util/text.h"
 
 #define HEX "0123456789abcdef"

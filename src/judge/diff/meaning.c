@@ -7,7 +7,7 @@
 #include <xxhash.h>
 
 #include "protocol/fact_words.h"
-#include "protocol/walk.h"
+#include "sources/walk.h"
 #include "trace/record.h"
 #include "util/alloc.h"
 

@@ -6,7 +6,7 @@
 
 #include "diff/gather.h"
 #include "protocol/mark.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "steps/step_index.h"
 #include "store/own_probes.h"
 #include "raft/lives.h"

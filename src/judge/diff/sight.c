@@ -4,7 +4,7 @@
 
 #include "diff/align.h"
 #include "drd/drd.h"
-#include "protocol/generic.h"
+#include "generic/generic.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

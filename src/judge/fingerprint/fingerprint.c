@@ -26,13 +26,13 @@
 #include "fingerprint/aliases.h"
 #include "fingerprint/statement_name.h"
 #include "fingerprint/waited.h"
+#include "moment/ends.h"
 #include "raft/stall.h"
 #include "simulate/simulate.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/conclusion.h"
-#include "verdict/ends.h"
 
 void fingerprint_make(const char *text, const char *suffix, struct verdict_fingerprint *out)
 {

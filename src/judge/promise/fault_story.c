@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "reasons/incident_words.h"
 #include "util/text.h"
 #include "util/units.h"
 #include "verdict/conclusion.h"
-#include "verdict/incident_words.h"
 
 #define COMPONENT_SHORTEST 5           /* bytes; a shorter part of a path is in many lines by accident */
 #define COMPLAINT_SHOWN 90             /* columns */

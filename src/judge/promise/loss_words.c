@@ -4,8 +4,8 @@
 
 #include "copies/similar.h"
 #include "promise/loss.h"
+#include "reasons/incident_words.h"
 #include "util/text.h"
-#include "verdict/incident_words.h"
 
 #define NODES_SHOWN 9
 

@@ -13,12 +13,12 @@
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
 #include "promise/requests.h"
+#include "reasons/incident_words.h"
 #include "stall/stall.h"
 #include "util/rates.h"
 #include "util/text.h"
 #include "util/units.h"
 #include "verdict/conclusion.h"
-#include "verdict/incident_words.h"
 
 #define DAMAGES_SHOWN 2
 #define NEEDED_SHOWN 5

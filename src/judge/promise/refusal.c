@@ -3,11 +3,11 @@
 #include <signal.h>
 #include <sys/wait.h>
 
+#include "reasons/reason.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/conclusion.h"
-#include "verdict/reason.h"
 
 bool refusals_have(const struct refusals *all, const char *node)
 {

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "moment/observed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/conclusion.h"
-#include "verdict/observed.h"
 
 #define HTTP2_FRAME_HEAD 9
 #define HTTP2_FIRST_CONTROL 2 /* The types before it are DATA and HEADERS. */

@@ -2,7 +2,7 @@
 #ifndef DRD_PROMISE_SERVED_H
 #define DRD_PROMISE_SERVED_H
 
-#include "protocol/exchange.h"
+#include "requests/exchange.h"
 
 #define SERVED_WORDS 56
 

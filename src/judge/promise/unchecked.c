@@ -6,10 +6,10 @@
 
 #include "incident/incident.h"
 #include "log/last_lines.h"
+#include "moment/ends.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/conclusion.h"
-#include "verdict/ends.h"
 
 #define REASON_MOST 360 /* bytes of the workload's reason; the node's error must fit a search's message too */
 

@@ -2,11 +2,11 @@
 #include <stdlib.h>
 
 #include "account/account.h"
+#include "moment/last_steps.h"
 #include "question/first_question.h"
 #include "stall/span.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/last_steps.h"
 #include "why/ask.h"
 #include "why/not.h"
 

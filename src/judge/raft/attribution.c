@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "protocol/probed.h"
-#include "protocol/state.h"
+#include "printed/state.h"
 #include "raft/properties.h"
 #include "raft/rule.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 
 static bool has_marks(const struct raft_shared *shared, uint32_t process)

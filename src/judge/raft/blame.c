@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/probed.h"
 #include "raft/marked.h"
 #include "raft/parts.h"
+#include "sources/probed.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"

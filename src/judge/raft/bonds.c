@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "drd/drd.h"
-#include "protocol/source_join.h"
+#include "sources/source_join.h"
 #include "util/alloc.h"
 #include "util/map.h"
 #include "util/text.h"

@@ -4,10 +4,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "protocol/generic.h"
-#include "protocol/probed.h"
+#include "generic/generic.h"
 #include "raft/opaque.h"
 #include "raft/parts.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

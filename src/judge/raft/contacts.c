@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/walk.h"
+#include "sources/walk.h"
 #include "util/alloc.h"
 #include "util/map.h"
 

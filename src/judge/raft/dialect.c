@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "protocol/probed.h"
+#include "sources/probed.h"
 
 /* Sources. etcd: raft/node.go (run), raft/raft.go (handleAppendEntries), wal/wal.go (ReadAll).
  * hashicorp/raft: raft.go (processRPC, appendEntries, verifyLeader).

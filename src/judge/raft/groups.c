@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "protocol/mark.h"
-#include "protocol/probed.h"
 #include "raft/model.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 #include "util/map_index.h"
 #include "util/text.h"

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "protocol/probed.h"
-#include "protocol/source_join.h"
+#include "sources/probed.h"
+#include "sources/source_join.h"
 #include "util/map_index.h"
 #include "util/text.h"
 

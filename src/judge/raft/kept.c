@@ -3,8 +3,8 @@
 #include <assert.h>
 #include <sys/param.h>
 
-#include "protocol/probed.h"
 #include "raft/parts.h"
+#include "sources/probed.h"
 
 void holes_count(struct raft_node *n)
 {

@@ -4,11 +4,11 @@
 #include <stdlib.h>
 
 #include "drd/drd.h"
-#include "protocol/generic.h"
-#include "protocol/probed.h"
-#include "protocol/source_join.h"
-#include "protocol/state.h"
+#include "generic/generic.h"
+#include "printed/state.h"
 #include "raft/properties.h"
+#include "sources/probed.h"
+#include "sources/source_join.h"
 #include "util/alloc.h"
 #include "util/map.h"
 #include "util/search.h"

@@ -6,8 +6,8 @@
 #ifndef DRD_RAFT_LIVES_H
 #define DRD_RAFT_LIVES_H
 
-#include "protocol/storage.h"
 #include "raft/model.h"
+#include "sources/storage.h"
 
 /* Whether an id returns in another cluster of the first model, so that only the files can decide. */
 bool raft_lives_need_files(const struct raft_groups *groups, const struct raft_model *first);

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 
 /* Messages of one node that wait for its answer. More means that answers are not seen: the oldest are forgotten, which

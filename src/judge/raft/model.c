@@ -5,12 +5,12 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "printed/state.h"
 #include "protocol/mark.h"
-#include "protocol/probed.h"
-#include "protocol/state.h"
 #include "raft/identity.h"
 #include "raft/parts.h"
 #include "raft/rule.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -544,7 +544,7 @@ static void step_again(struct step *s)
 {
     const struct raft_entry *e = &s->fact->entry;
     struct raft_slot *slot = s->fact->kind == RAFT_FACT_APPEND ? raft_node_slot(s->node, e->index) : NULL;
-    s->node->disk |= s->node->is_sampled && s->fact->kind == RAFT_FACT_APPEND; /* protocol/source_blend.c */
+    s->node->disk |= s->node->is_sampled && s->fact->kind == RAFT_FACT_APPEND; /* sources/source_blend.c */
     if (slot && slot->variant->term == e->term && !(s->fact->written && !s->fact->durable))
         slot_synced(s, slot);
 }

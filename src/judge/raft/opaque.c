@@ -2,7 +2,7 @@
 
 #include <sys/param.h>
 
-#include "protocol/generic_opaque.h"
+#include "generic/generic_opaque.h"
 #include "raft/parts.h"
 
 bool opaque_excuses(struct raft_node *n, enum raft_class class, enum raft_spoils spoils, uint64_t index)

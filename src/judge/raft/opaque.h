@@ -1,4 +1,4 @@
-/* Messages whose part about the log was not read: see protocol/generic_opaque.h. Such a message may explain a change of
+/* Messages whose part about the log was not read: see generic/generic_opaque.h. Such a message may explain a change of
  * its receiver's log or commit index, so those changes break no rule. All other checks go on. */
 #ifndef DRD_RAFT_OPAQUE_H
 #define DRD_RAFT_OPAQUE_H

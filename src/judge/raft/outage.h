@@ -6,8 +6,8 @@
 #ifndef DRD_RAFT_OUTAGE_H
 #define DRD_RAFT_OUTAGE_H
 
-#include "protocol/storage.h"
 #include "raft/model.h"
+#include "sources/storage.h"
 
 /* Whether any group has such an outage. Call after raft_groups_apart. */
 bool raft_outage_any(const struct raft_groups *groups);

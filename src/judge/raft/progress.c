@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/generic_opaque.h"
+#include "generic/generic_opaque.h"
 #include "util/alloc.h"
 #include "util/map.h"
 

@@ -3,14 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/probed.h"
-#include "protocol/state.h"
-#include "protocol/walk.h"
+#include "printed/state.h"
 #include "raft/division.h"
 #include "raft/likeness.h"
 #include "raft/lives.h"
 #include "raft/order.h"
 #include "raft/outage.h"
+#include "sources/probed.h"
+#include "sources/walk.h"
 #include "store/derived.h"
 #include "trace/slow.h"
 

@@ -6,8 +6,8 @@
 #ifndef DRD_RAFT_READ_H
 #define DRD_RAFT_READ_H
 
-#include "protocol/unread.h"
 #include "raft/model.h"
+#include "sources/unread.h"
 
 /* One fact, after the model has taken it in. */
 struct raft_observation {

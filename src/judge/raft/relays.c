@@ -2,7 +2,7 @@
 #include "raft/relays.h"
 
 #include "protocol/mark.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 
 #define RECEIVED_KEPT 8 /* A proxy may read from several connections before it writes. */

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/generic.h"
+#include "generic/generic.h"
 #include "protocol/mark.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 #include "util/map_index.h"
 #include "util/text.h"

@@ -5,13 +5,13 @@
 #include <string.h>
 
 #include "cause/cause.h"
+#include "moment/observed.h"
 #include "stall/stall.h"
 #include "store/derived.h"
 #include "store/redact.h"
 #include "util/text.h"
 #include "util/units.h"
 #include "verdict/conclusion.h"
-#include "verdict/observed.h"
 
 #define POLLS_LEAST 3
 #define LINKS_TEXT (STALLS_TOLD * 32)

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <sys/param.h>
 
-#include "verdict/last_steps.h"
+#include "moment/last_steps.h"
 
 bool stall_follows_shutdown(const struct stall *s)
 {

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "protocol/probed.h"
 #include "simulate/simulate.h"
+#include "sources/probed.h"
 #include "stall/stall_inquiry.h"
 #include "util/alloc.h"
 #include "util/search.h"

@@ -7,10 +7,10 @@
 
 #include "raft/rule.h"
 #include "raft/stall.h"
+#include "reasons/reason.h"
 #include "stall/link.h"
 #include "util/json.h"
 #include "verdict/claim.h"
-#include "verdict/reason.h"
 
 #define STALLS_TOLD 3
 

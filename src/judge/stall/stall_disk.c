@@ -2,8 +2,8 @@
  * waits. If other threads send its heartbeats, nobody replaces it either. */
 #include <sys/param.h>
 
+#include "reasons/activity_reasons.h"
 #include "stall/stall_inquiry.h"
-#include "verdict/activity_reasons.h"
 
 #define STORE_SYNCS 2                   /* a file that was synced less often may be a log of text */
 #define IN_FLIGHT (PROGRESS_SECOND / 2) /* earlier entries are still committed after the call began */

@@ -2,8 +2,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "reasons/activity_reasons.h"
 #include "stall/stall_inquiry.h"
-#include "verdict/activity_reasons.h"
 
 #define BEFORE_ONSET (3 * PROGRESS_SECOND / 2) /* a program may start this long before it has an effect */
 #define AFTER_ONSET (3 * PROGRESS_SECOND / 2)  /* and heartbeats may be this far apart */

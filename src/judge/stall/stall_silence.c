@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "raft/dialect.h"
+#include "reasons/activity_reasons.h"
 #include "stall/stall_inquiry.h"
 #include "trace/numbers.h"
-#include "verdict/activity_reasons.h"
 
 #define CLOCK_SLACK (PROGRESS_SECOND / 100) /* the time of an event may be a few ms old */
 #define LOG_DELAY (PROGRESS_SECOND / 2)     /* from a connection to the line that reports its failure */

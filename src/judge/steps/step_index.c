@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 #include "util/spill.h"
 

@@ -1,7 +1,7 @@
 #include "steps/step_state.h"
 
 #include "drd/drd.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "util/text.h"
 
 static enum raft_view_role role_of(const struct step_life *life, const struct raft_node *n, uint64_t term)

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/probed.h"
 #include "protocol/transit.h"
+#include "sources/probed.h"
 #include "steps/step_cause.h"
 #include "steps/step_state.h"
 #include "steps/step_timer.h"

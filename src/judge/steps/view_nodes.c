@@ -1,7 +1,7 @@
 #include "steps/view_nodes.h"
 
-#include "protocol/probed.h"
 #include "raft/read.h"
+#include "sources/probed.h"
 
 bool view_is_one_process(const struct store_process *process, size_t processes)
 {

@@ -3,11 +3,11 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "checks/test_checks.h"
+#include "moment/observed.h"
 #include "steps/step_index.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/observed.h"
-#include "verdict/test_checks.h"
 
 const struct test_checks *conclusion_tests(struct conclusion *c, const struct run *run)
 {

@@ -5,9 +5,9 @@
 
 #include "crash/crash_site.h"
 #include "failure/failure.h"
+#include "moment/moment.h"
+#include "moment/roles.h"
 #include "raft/progress.h"
-#include "verdict/moment.h"
-#include "verdict/roles.h"
 #include "verdict/verdict.h"
 
 #define CONCLUSION_TIMED_OUT 124 /* the exit status of timeout(1), and of drd record --timeout */

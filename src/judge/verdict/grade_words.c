@@ -3,8 +3,8 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "checks/checked.h"
 #include "util/text.h"
-#include "verdict/checked.h"
 
 /* The hooks for Python and Java read these. */
 #define WATCHED_SIGHT (SIGHT_TERMS | SIGHT_VOTES | SIGHT_ROLES | SIGHT_LOG | SIGHT_COMMANDS | SIGHT_COMMITS)

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "steps/step_index.h"
 #include "util/alloc.h"
 #include "util/text.h"

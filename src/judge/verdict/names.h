@@ -3,7 +3,7 @@
 #ifndef DRD_VERDICT_NAMES_H
 #define DRD_VERDICT_NAMES_H
 
-#include "verdict/reason.h"
+#include "reasons/reason.h"
 #include "verdict/verdict.h"
 
 /* "n0" for "raft.test#1/0". Any other name is returned as it is. */

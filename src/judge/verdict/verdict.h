@@ -5,21 +5,21 @@
 
 #include <stdio.h>
 
+#include "checks/record.h"
 #include "history/audit.h"
 #include "history/key_difference.h"
+#include "moment/moment.h"
 #include "probe/probe.h"
-#include "protocol/unread.h"
 #include "raft/properties.h"
 #include "raft/read.h"
 #include "replay/frames.h"
 #include "replay/site.h"
 #include "source/excerpt.h"
+#include "sources/unread.h"
 #include "store/lowered.h"
 #include "store/store.h"
 #include "util/json.h"
 #include "verdict/chain.h"
-#include "verdict/moment.h"
-#include "verdict/record.h"
 
 enum verdict_status { VERDICT_NONE, VERDICT_VIOLATED, VERDICT_UNKNOWN };
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 #include "util/search.h"
 #include "util/text.h"

@@ -4,7 +4,7 @@
 
 #include "flow/flow_lookup.h"
 #include "incident/incident.h"
-#include "protocol/exchange.h"
+#include "requests/exchange.h"
 #include "util/map.h"
 
 #define MILLISECONDS(n) ((uint64_t)(n) * 1000000u)

@@ -1,7 +1,7 @@
 /* What happened to the processes of a run, read from their system calls alone: no protocol needs to be known.
  *
  * One pass collects typed records, with repeats folded. Memory is bounded: each kind keeps its latest INCIDENTS_KEPT
- * records. The records are data; verdict/incident_words.h makes sentences of them.
+ * records. The records are data; reasons/incident_words.h makes sentences of them.
  *
  * A *server* is a process with a node name (DRD_NODE), or an unnamed process that listens on a socket. */
 #ifndef DRD_INCIDENT_INCIDENT_H

@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "generic/generic.h"
 #include "index/index_tables.h"
-#include "protocol/generic.h"
 #include "protocol/mark.h"
-#include "protocol/plain_text.h"
-#include "protocol/sources.h"
 #include "simulate/plan.h"
+#include "sources/plain_text.h"
+#include "sources/sources.h"
 #include "store/hosts.h"
 #include "store/redact.h"
 #include "trace/numbers.h"

@@ -5,7 +5,7 @@
 #include <sqlite3.h>
 
 #include "index/index_tables.h"
-#include "protocol/walk.h"
+#include "sources/walk.h"
 
 /* Raised when the rows of an older index would be wrong or incomplete: they are made again. */
 #define INDEX_VERSION "7"

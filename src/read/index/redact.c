@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "index/index.h"
-#include "protocol/facts.h"
-#include "protocol/probed.h"
-#include "protocol/storage.h"
+#include "sources/facts.h"
+#include "sources/probed.h"
+#include "sources/storage.h"
 #include "util/alloc.h"
 
 /* ---- facts ---- */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "protocol/mark.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "util/text.h"
 
 static void say_quoted(const char *text, struct sentence *out)

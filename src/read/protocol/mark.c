@@ -9,7 +9,7 @@
 #include "protocol/client.h"
 #include "protocol/mark.h"
 #include "protocol/mark_message.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "trace/message_mark.h"
 #include "util/map.h"
 #include "util/alloc.h"

@@ -4,7 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "protocol/walk.h"
+#include "sources/walk.h"
 #include "util/alloc.h"
 
 #define TRIED_BYTES 128 /* at each end of a message; its entries are in between */

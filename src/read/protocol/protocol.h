@@ -151,7 +151,7 @@ struct raft_fact {
     enum raft_fact_kind kind;
     uint32_t process;     /* of the node that shows it */
     uint64_t sequence;    /* its event */
-    uint32_t part;        /* among the facts of that event (protocol/fact_parts.h); 0: the event itself names it */
+    uint32_t part;        /* among the facts of that event (sources/fact_parts.h); 0: the event itself names it */
     uint32_t thread;      /* that did it; 0 the main thread */
     uint32_t group;       /* the Raft group, if the source names one; else 0, and raft/groups.h infers the clusters */
     uint64_t time;        /* ns */

@@ -5,8 +5,8 @@
 #include "diagnose/diagnose.h"
 #include "diagnose/review.h"
 #include "explore/again.h"
+#include "moment/moment.h"
 #include "util/units.h"
-#include "verdict/moment.h"
 
 #define MICROSECOND UINT64_C(1000)
 #define CONFIRMATIONS 3 /* reruns with other seeds that a change has to pass before it is compared */

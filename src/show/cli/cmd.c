@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/service_command.h"
-#include "cli/verdicts.h"
+#include "launch/service_command.h"
+#include "cache/verdicts.h"
 #include "doc/fold.h"
 #include "explore/simulator.h"
 #include "jvm/option.h"

@@ -7,15 +7,15 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "cache/verdicts.h"
 #include "catch/catch.h"
 #include "catch/target_log.h"
-#include "cli/ci_output.h"
-#include "cli/duration.h"
-#include "cli/keep_failure.h"
-#include "cli/service_command.h"
-#include "cli/verdicts.h"
 #include "doc/draw.h"
 #include "doc/fold.h"
+#include "launch/duration.h"
+#include "launch/keep_failure.h"
+#include "launch/service_command.h"
+#include "outputs/ci_output.h"
 #include "store/fruitless.h"
 #include "util/alloc.h"
 #include "util/processors.h"

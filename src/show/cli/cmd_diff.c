@@ -6,8 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/diff_runs.h"
-#include "cli/diff_with.h"
 #include "conclude/conclude.h"
 #include "store/live.h"
 #include "store/passed.h"
@@ -15,7 +13,9 @@
 #include "util/text.h"
 #include "util/version.h"
 #include "views/diff_changes.h"
+#include "cli/diff_runs.h"
 #include "views/diff_screen.h"
+#include "cli/diff_with.h"
 #include "views/log_kinds.h"
 #include "views/node_names.h"
 #include "views/run_view.h"

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "cli/doctor.h"
+#include "doctor/doctor.h"
 #include "store/store.h"
 #include "trace/calls.h"
 #include "trace/names.h"

@@ -11,9 +11,7 @@
 #include <unistd.h>
 
 #include "answer/run_end.h"
-#include "cli/cached_answer.h"
-#include "cli/here.h"
-#include "cli/proof_progress.h"
+#include "cache/cached_answer.h"
 #include "conclude/aliases.h"
 #include "conclude/conclude.h"
 #include "conclude/states.h"
@@ -38,6 +36,8 @@
 #include "util/term.h"
 #include "util/text.h"
 #include "views/explain_lanes.h"
+#include "views/here.h"
+#include "views/proof_progress.h"
 #include "views/run_view.h"
 
 #define FINGERPRINT_DIGITS 6

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/output.h"
 #include "conclude/conclude.h"
 #include "export/export.h"
+#include "outputs/output.h"
 #include "util/text.h"
 #include "views/run_view.h"
 

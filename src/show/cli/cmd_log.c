@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "doc/fold.h"
-#include "protocol/probed.h"
 #include "replay/symbols.h"
+#include "sources/probed.h"
 #include "steps/view_nodes.h"
 #include "store/descriptors.h"
 #include "store/redact.h"

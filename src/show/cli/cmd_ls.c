@@ -11,7 +11,7 @@
 
 #include "cli/cmd.h"
 #include "doc/fold.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "store/keep.h"
 #include "store/live.h"
 #include "store/passed.h"

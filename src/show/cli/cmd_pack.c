@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/keep_failure.h"
-#include "cli/pack_redact.h"
+#include "launch/keep_failure.h"
+#include "outputs/pack_redact.h"
 #include "replay/packing.h"
 #include "store/pack.h"
 #include "store/redact.h"

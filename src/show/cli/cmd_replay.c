@@ -6,8 +6,8 @@
 #include <wordexp.h>
 
 #include "cli/cmd.h"
-#include "cli/gdb_answers.h"
-#include "cli/replay_decision.h"
+#include "gdb/gdb_answers.h"
+#include "gdb/replay_decision.h"
 #include "store/machine.h"
 #include "store/mask.h"
 #include "store/refs.h"

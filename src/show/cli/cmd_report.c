@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/cached_answer.h"
-#include "cli/here.h"
-#include "cli/output.h"
+#include "cache/cached_answer.h"
+#include "views/here.h"
+#include "outputs/output.h"
 #include "code/code.h"
 #include "conclude/conclude.h"
 #include "promise/promise.h"

@@ -7,12 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/duration.h"
-#include "cli/plan_file.h"
-#include "cli/verdicts.h"
+#include "cache/verdicts.h"
 #include "diagnose/diagnose.h"
 #include "doc/escape.h"
 #include "explore/lost_check.h"
+#include "launch/duration.h"
+#include "launch/plan_file.h"
 #include "protocol/protocol.h"
 #include "runner/typed.h"
 #include "simulate/plan_holds.h"

@@ -4,11 +4,11 @@
 #include <unistd.h>
 
 #include "cli/cmd.h"
-#include "cli/sql_guard.h"
 #include "util/guard.h"
 #include "util/text.h"
 #include "util/textfile.h"
 #include "views/run_view.h"
+#include "views/sql_guard.h"
 #include "views/sql_operations.h"
 #include "views/sql_print.h"
 #include "views/sql_steps.h"

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/ci_output.h"
 #include "doc/draw.h"
 #include "doc/fold.h"
+#include "outputs/ci_output.h"
 #include "store/refs.h"
 #include "store/result_cache.h"
 #include "triage/known.h"

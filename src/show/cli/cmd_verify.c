@@ -10,13 +10,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/output.h"
-#include "cli/plan_file.h"
-#include "cli/service_command.h"
-#include "cli/verdicts.h"
+#include "cache/verdicts.h"
 #include "explore/explore.h"
 #include "explore/lost_check.h"
 #include "jvm/option.h"
+#include "launch/plan_file.h"
+#include "launch/service_command.h"
+#include "outputs/output.h"
 #include "replay/confine.h"
 #include "runner/typed.h"
 #include "store/origin.h"

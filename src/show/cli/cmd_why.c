@@ -4,10 +4,10 @@
 
 #include "account/account.h"
 #include "answer/answer.h"
+#include "cache/why_last.h"
 #include "cli/cmd.h"
-#include "cli/gdb_answers.h"
-#include "cli/why_last.h"
 #include "conclude/conclude.h"
+#include "gdb/gdb_answers.h"
 #include "question/first_question.h"
 #include "sections/account.h"
 #include "source/files.h"

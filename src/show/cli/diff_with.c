@@ -9,7 +9,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/diff_runs.h"
 #include "diff/meaning.h"
 #include "program/go.h"
 #include "program/soname.h"
@@ -22,6 +21,7 @@
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/text.h"
+#include "cli/diff_runs.h"
 #include "views/diff_twin.h"
 #include "views/node_names.h"
 #include "views/run_view.h"

@@ -5,8 +5,8 @@
 
 #include "export/words.h"
 #include "protocol/mark.h"
-#include "protocol/probed.h"
-#include "protocol/walk.h"
+#include "sources/probed.h"
+#include "sources/walk.h"
 #include "steps/view_nodes.h"
 #include "util/alloc.h"
 #include "util/text.h"

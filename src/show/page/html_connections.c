@@ -4,10 +4,10 @@
 
 #include "account/account.h"
 #include "page/html.h"
+#include "reasons/incident_words.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/incident_words.h"
 
 #define PEERS_MOST 12
 #define WIDTH 520

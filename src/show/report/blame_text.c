@@ -3,9 +3,9 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "checks/checked.h"
 #include "raft/marked.h"
 #include "util/text.h"
-#include "verdict/checked.h"
 #include "verdict/names.h"
 
 /* JSON keeps the long names. */

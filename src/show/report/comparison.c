@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "diff/align.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 
 struct reading {
     struct compared_run *side;

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "protocol/fact_words.h"
-#include "protocol/probed.h"
-#include "protocol/walk.h"
+#include "sources/probed.h"
+#include "sources/walk.h"
 #include "util/alloc.h"
 #include "util/temporary.h"
 #include "views/message_fields.h"

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "protocol/fact_words.h"
-#include "protocol/probed.h"
-#include "protocol/walk.h"
 #include "raft/shared.h"
+#include "sources/probed.h"
+#include "sources/walk.h"
 #include "util/alloc.h"
 #include "views/peers.h"
 

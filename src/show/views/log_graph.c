@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "export/words.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "steps/view_nodes.h"
 #include "util/alloc.h"
 #include "util/args.h"

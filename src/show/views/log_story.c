@@ -7,7 +7,7 @@
 #include "incident/incident.h"
 #include "log/words.h"
 #include "protocol/fact_words.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "trace/schedule.h"
 #include "raft/lives.h"
 #include "util/alloc.h"

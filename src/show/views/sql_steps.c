@@ -4,7 +4,7 @@
 
 #include "conclude/probing.h"
 #include "index/index.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "store/derived.h"
 #include "store/redact.h"
 #include "views/step_fields.h"

@@ -5,9 +5,9 @@
 #include <sys/param.h>
 
 #include "cause/decision.h"
+#include "generic/generic.h"
 #include "protocol/fact_words.h"
-#include "protocol/generic.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 #include "util/units.h"
 #include "why/anchors.h"

@@ -4,7 +4,7 @@
 
 #include "conclude/conclude.h"
 #include "conclude/probing.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/text.h"

@@ -1,4 +1,4 @@
-#include "protocol/exchange.h"
+#include "requests/exchange.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
-/* Facts kept in a run (protocol/facts.h): they come back as they were; hostile blocks are refused. */
-#include "protocol/facts.h"
+/* Facts kept in a run (sources/facts.h): they come back as they were; hostile blocks are refused. */
+#include "sources/facts.h"
 
 #include <sqlite3.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Where the next test begins among the state lines of one process. */
 #include "lib/check.h"
-#include "protocol/generations.h"
+#include "printed/generations.h"
 
 /* `lines` has a word for each line: the digits of its id, term, commit index and number of entries. Returns a digit for
  * the generation of each line. */

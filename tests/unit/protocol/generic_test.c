@@ -1,4 +1,4 @@
-#include "protocol/generic_parts.h"
+#include "generic/generic_parts.h"
 
 #include <stdlib.h>
 #include <string.h>

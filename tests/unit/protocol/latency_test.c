@@ -4,7 +4,7 @@
 
 #include "lib/check.h"
 #include "protocol/http2.h"
-#include "protocol/latency.h"
+#include "requests/latency.h"
 #include "util/units.h"
 
 enum { SERVER = 1, CLIENT };

@@ -12,7 +12,7 @@
 void drd_shim_mark(int kind, uint64_t a, uint64_t b, uint64_t c, const char *text, size_t length);
 
 #include "drd/drd.h"
-#include "protocol/walk.h"
+#include "sources/walk.h"
 #include "trace/message_mark.h"
 
 static struct raft_fact fact;        /* the last that was told */

@@ -10,7 +10,7 @@
 
 #include "protocol/adapters/etcd.h"
 #include "protocol/adapters/hashicorp.h"
-#include "protocol/walk.h"
+#include "sources/walk.h"
 
 /* --- etcd --- */
 

@@ -14,8 +14,8 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "protocol/unread.h"
-#include "protocol/walk.h"
+#include "sources/unread.h"
+#include "sources/walk.h"
 #include "trace/numbers.h"
 
 #define FACTS_MAX 64

@@ -3,12 +3,12 @@
 #include <stdlib.h>
 
 #include "lib/check.h"
-#include "protocol/facts.h"
-#include "protocol/state_command.h"
-#include "protocol/state_copies.h"
-#include "protocol/state_node.h"
-#include "protocol/state_tails.h"
+#include "printed/state_command.h"
+#include "printed/state_copies.h"
+#include "printed/state_node.h"
+#include "printed/state_tails.h"
 #include "raft/model.h"
+#include "sources/facts.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

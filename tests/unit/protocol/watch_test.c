@@ -3,11 +3,11 @@
 #include <stdlib.h>
 
 #include "lib/check.h"
-#include "protocol/state_command.h"
-#include "protocol/watch_command.h"
-#include "protocol/watch_guess.h"
-#include "protocol/watch_steps.h"
-#include "protocol/watch_value.h"
+#include "printed/state_command.h"
+#include "printed/watch_command.h"
+#include "printed/watch_guess.h"
+#include "printed/watch_steps.h"
+#include "printed/watch_value.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

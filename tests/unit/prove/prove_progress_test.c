@@ -7,8 +7,8 @@
 #include <cmocka.h>
 #include <stdlib.h>
 
-#include "cli/proof_progress.h"
 #include "util/alloc.h"
+#include "views/proof_progress.h"
 
 #define MS UINT64_C(1000000)
 

@@ -10,10 +10,10 @@
 #include <string.h>
 
 #include "lib/check.h"
-#include "protocol/probed.h"
 #include "raft/division.h"
 #include "raft/likeness.h"
 #include "raft/properties.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 
 struct reading {

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "lib/breaks.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 #include "util/text.h"
 
 #define SECOND UINT64_C(1000000000)

@@ -1,7 +1,7 @@
 /* A node has what it acknowledged, and a crash belongs to the break that the node had in hand. */
 #include "cause/cause.h"
 #include "lib/breaks.h"
-#include "protocol/probed.h"
+#include "sources/probed.h"
 
 static void tell_probed(void *context, const struct raft_fact *fact)
 {

@@ -3,10 +3,10 @@
 
 #include "cause/cause.h"
 #include "lib/breaks.h"
-#include "protocol/facts.h"
-#include "protocol/probed.h"
-#include "protocol/state.h"
-#include "protocol/state_node.h"
+#include "printed/state.h"
+#include "printed/state_node.h"
+#include "sources/facts.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

@@ -1,9 +1,9 @@
 /* Which steps and states the first screen shows, and when it shows none. */
 #include "account/account.h"
 #include "doc/draw.h"
+#include "moment/last_steps.h"
 #include "screen/parts.h"
 #include "screen/repeats.h"
-#include "verdict/last_steps.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,9 +6,9 @@
 #include <sys/syscall.h>
 
 #include "fingerprint/fingerprint.h"
+#include "generic/generic_opaque.h"
 #include "lib/check.h"
 #include "lib/facts.h"
-#include "protocol/generic_opaque.h"
 #include "stall/stall_inquiry.h"
 #include "util/alloc.h"
 #include "verdict/conclusion.h"

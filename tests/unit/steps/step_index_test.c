@@ -1,8 +1,8 @@
 /* The step of a fact, and the count of messages. */
+#include "checks/evidence.h"
 #include "lib/check.h"
 #include "steps/step_index.h"
 #include "util/units.h"
-#include "verdict/evidence.h"
 
 static const struct store_process processes[] = {{1, .node = "a", .incarnation = 1},
                                                  {2, .node = "b", .incarnation = 1}};

@@ -1,6 +1,6 @@
 /* Which facts make one step, and which must not. */
 #include "lib/check.h"
-#include "protocol/fact_parts.h"
+#include "sources/fact_parts.h"
 #include "steps/step_words.h"
 #include "util/text.h"
 

@@ -1,7 +1,7 @@
 /* The gaps of a record of checks, and whether a run reached what a failure needs. */
+#include "checks/gaps.h"
+#include "checks/seen.h"
 #include "lib/check.h"
-#include "verdict/gaps.h"
-#include "verdict/seen.h"
 
 static const struct raft_reach need = {.sight = SIGHT_LOG | SIGHT_COMMITS | SIGHT_COMMANDS,
                                        .nodes = 3,

@@ -1,5 +1,5 @@
 /* What a node was at a moment, by the facts up to then. */
-#include "verdict/roles.h"
+#include "moment/roles.h"
 
 #include <string.h>
 

@@ -6,10 +6,10 @@
 #include "conclude/aliases.h"
 #include "conclude/reading.h"
 #include "fingerprint/fingerprint.h"
-#include "protocol/probed.h"
+#include "moment/ends.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/ends.h"
 
 /* Earlier releases took that exit for a crash, and lists of known failures may hold the fingerprint that they gave. */
 void aliases_add_crash(struct conclusion *c, const struct run *run, const bool *member)

@@ -8,8 +8,8 @@
 #include <sys/wait.h>
 
 #include "fingerprint/aliases.h"
+#include "moment/ends.h"
 #include "util/text.h"
-#include "verdict/ends.h"
 
 static bool is_word(char c)
 {

@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "protocol/probed.h"
 #include "raft/rules/families.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 
 /* Marks state each apply; an adapter may only see how far a node is. */

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/probed.h"
 #include "raft/conflict.h"
 #include "raft/rules/families.h"
 #include "raft/rules/replies.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 
 #define READS_OPEN 256 /* not answered yet; the oldest is forgotten, and not judged */

@@ -3,9 +3,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "protocol/probed.h"
 #include "raft/rules/commit.h"
 #include "raft/rules/doubt.h"
+#include "sources/probed.h"
 
 /* The commit index that a fact shows, 0 if none. Only what the node says itself: what follows from messages it got is
  * legal by construction. */

@@ -1,8 +1,8 @@
 /* T14: a node deletes its term, vote and log, and remains a voter. The others still count on what it had acknowledged.
  * A node that was removed may delete its state, and so may the nodes of a group that is being deleted. */
-#include "protocol/probed.h"
 #include "raft/parts.h"
 #include "raft/rule.h"
+#include "sources/probed.h"
 
 #define REMOVAL_LONGEST UINT64_C(10000000000) /* ns: a node may learn of its removal before its leader does */
 

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "protocol/probed.h"
 #include "raft/rules/disk.h"
+#include "sources/probed.h"
 
 /* Entries at the end of a log that are looked at each time: all of those that may be on their way to the disk. */
 #define LOOKED_BACK 4096

@@ -1,9 +1,9 @@
 /* Candidates: who leads a term has votes for that term of a majority (T02), and was a candidate in it (T06). */
 #include <string.h>
 
-#include "protocol/probed.h"
 #include "raft/rules/families.h"
 #include "raft/rules/votes.h"
+#include "sources/probed.h"
 
 struct election {
     struct step *step;

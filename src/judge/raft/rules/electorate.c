@@ -6,7 +6,7 @@
 #include <assert.h>
 
 #include "drd/drd.h"
-#include "protocol/state.h"
+#include "printed/state.h"
 #include "raft/rules/families.h"
 #include "raft/rules/votes.h"
 #include "util/text.h"

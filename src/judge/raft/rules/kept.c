@@ -2,8 +2,8 @@
  * by what the node's store accepts and returns. rules/disk.c and rules/restart.c go by its files. */
 #include <sys/param.h>
 
-#include "protocol/probed.h"
 #include "raft/rules/families.h"
+#include "sources/probed.h"
 
 #define KEPT_KEY "acknowledged" /* in place of a peer */
 

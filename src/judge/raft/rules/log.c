@@ -3,8 +3,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "protocol/probed.h"
 #include "raft/rules/families.h"
+#include "sources/probed.h"
 #include "util/alloc.h"
 
 /* Entries of the latest AppendEntries of a node that are remembered; a longer one is judged by its beginning. */

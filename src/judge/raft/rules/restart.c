@@ -2,10 +2,10 @@
  * was on its stable storage before; what it says and does then, with both. */
 #include <string.h>
 
-#include "protocol/generic.h"
-#include "protocol/probed.h"
-#include "protocol/state.h"
+#include "generic/generic.h"
+#include "printed/state.h"
 #include "raft/rules/disk.h"
+#include "sources/probed.h"
 
 static void before_crash(struct raft_break *b, const struct disk *d)
 {

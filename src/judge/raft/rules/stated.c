@@ -5,8 +5,8 @@
  * clocks order (is_unordered) say nothing here. */
 #include <string.h>
 
-#include "protocol/probed.h"
 #include "raft/rules/families.h"
+#include "sources/probed.h"
 #include "util/text.h"
 
 #define LOOKED_AHEAD 10000 /* entries behind the one that is committed, for one of the leader's own term */

@@ -2,10 +2,10 @@
  * Votes of an old term are in rules/votes.c, leaders without an election in rules/election.c. */
 #include <string.h>
 
-#include "protocol/probed.h"
 #include "raft/parts.h"
 #include "raft/progress.h"
 #include "raft/rule.h"
+#include "sources/probed.h"
 
 /* A message that was read may wait in a queue, and one that is sent may have waited in one: only who sends in the old term,
  * hears, and sends again, so often, has surely seen the new one. */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "drd/drd.h"
-#include "protocol/state.h"
+#include "printed/state.h"
 #include "raft/rules/families.h"
 #include "util/text.h"
 
@@ -211,7 +211,7 @@ static bool is_shown_request(const struct raft_node *candidate, uint64_t term, c
     return candidate->is_request_paired && r->term == term && r->log_term == its->term && names_index;
 }
 
-/* Beside printed state, messages are unchecked only if they number the entries differently (protocol/source_join.h). A
+/* Beside printed state, messages are unchecked only if they number the entries differently (sources/source_join.h). A
  * program may count the placeholder at the start of its log, for example. */
 static bool may_count_differently(const struct step *s)
 {
