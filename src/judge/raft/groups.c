@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "protocol/mark.h"
 #include "raft/model.h"
@@ -259,15 +260,6 @@ static bool is_same(const struct raft_shared *shared, const struct raft_speaker 
            (!strcmp(a->self, b->self) || !raft_shared_is(shared, a->process));
 }
 
-static bool is_alone(const struct raft_groups *g, const struct raft_shared *shared, const struct raft_speaker *s)
-{
-    for (size_t i = 0; i < g->speakers; i++) {
-        if (g->speaker[i].group == s->group && &g->speaker[i] != s && !is_same(shared, &g->speaker[i], s))
-            return false;
-    }
-    return true;
-}
-
 static void speakers_place(struct raft_groups *g, const struct raft_model *m)
 {
     for (size_t i = 0; i < g->speakers; i++) {
@@ -293,11 +285,25 @@ static void processes_join(struct raft_groups *g, const struct raft_shared *shar
     }
 }
 
+/* The place of the first speaker that may be a life of the same node as speaker `i`, or has its cluster id. */
+static size_t namesake_note(struct map *firsts, const struct raft_groups *g, size_t i)
+{
+    const struct raft_speaker *s = &g->speaker[i];
+    const uint64_t name = map_text_key(s->name ?: ""), node = map_pair_key(name, map_text_key(s->self));
+    const uint64_t cluster = map_pair_key(0, map_text_key(s->cluster_id));
+    map_add_index(firsts, s->is_shared ? node : name, i);
+    if (*s->cluster_id)
+        map_add_index(firsts, cluster, i);
+    return MIN(MIN(map_get_index(firsts, name), map_get_index(firsts, node)), map_get_index(firsts, cluster));
+}
+
 static void lives_join(struct raft_groups *g, const struct raft_shared *shared)
 {
+    [[gnu::cleanup(map_fini)]] struct map firsts = {};
     for (size_t i = 0; i < g->speakers; i++) {
         const struct raft_speaker *s = &g->speaker[i];
-        for (size_t before = i; before-- > 0;) {
+        const size_t first = namesake_note(&firsts, g, i);
+        for (size_t before = i; before-- > first;) {
             const struct raft_speaker *earlier = &g->speaker[before];
             bool has_same_id = *s->cluster_id && !strcmp(s->cluster_id, earlier->cluster_id);
             bool belongs = is_same(shared, earlier, s) || (has_same_id && !(s->has_peer && earlier->has_peer));
@@ -305,17 +311,6 @@ static void lives_join(struct raft_groups *g, const struct raft_shared *shared)
                 groups_unite(g, earlier->group, s->group);
         }
     }
-}
-
-/* A node without peers is a cluster by itself if it has a cluster id, or is the only voter of its configuration. */
-static bool is_founded(const struct raft_groups *g, uint32_t group)
-{
-    for (const struct raft_speaker *s = g->speaker; s < g->speaker + g->speakers; s++) {
-        bool is_sole_voter = s->members && members_voters(s->members) == 1;
-        if (s->group == group && (*s->cluster_id || is_sole_voter))
-            return true;
-    }
-    return false;
 }
 
 /* Halves of a cluster that never reached each other know each other from their configuration. */
@@ -328,10 +323,52 @@ static void members_join(struct raft_groups *g)
     }
 }
 
-/* Two of different groups in one cluster. */
-static bool is_mixed(const struct raft_speaker *a, const struct raft_speaker *b)
+/* Whether the group has only the lives of this node. A node without peers is a cluster by itself, though, if it has a
+ * cluster id, or is the only voter of its configuration. */
+static bool is_loner(const struct raft_shared *shared, const struct raft_speaker *s, const struct raft_speaker *first,
+                     const struct raft_speaker *end)
 {
-    return a->group && b->group && a->group != b->group && a->cluster == b->cluster && a->cluster != SIZE_MAX;
+    for (const struct raft_speaker *other = first; other < end; other++) {
+        if (other->group != s->group)
+            continue;
+        const bool is_sole_voter = other->members && members_voters(other->members) == 1;
+        if (*other->cluster_id || is_sole_voter || (other != s && !is_same(shared, other, s)))
+            return false;
+    }
+    return true;
+}
+
+static void loners_ungroup(struct raft_groups *g, const struct raft_shared *shared)
+{
+    [[gnu::cleanup(map_fini)]] struct map firsts = {}, lasts = {}; /* by group */
+    for (struct raft_speaker *s = g->speaker; s < g->speaker + g->speakers; s++) {
+        if (!map_get(&firsts, s->group))
+            map_put(&firsts, s->group, s);
+        map_put(&lasts, s->group, s);
+    }
+    for (const struct raft_speaker *s = g->speaker; s < g->speaker + g->speakers; s++) {
+        const uint32_t group = s->group;
+        struct raft_speaker *first = map_get(&firsts, group), *last = map_get(&lasts, group);
+        if (!group || !is_loner(shared, s, first, last + 1))
+            continue;
+        for (struct raft_speaker *other = first; other <= last; other++)
+            other->group = other->group == group ? 0 : other->group;
+    }
+}
+
+/* Whether a cluster of the model has speakers of different groups. */
+static bool is_mixed(const struct raft_groups *g)
+{
+    [[gnu::cleanup(map_fini)]] struct map latest = {}; /* by cluster */
+    for (struct raft_speaker *s = g->speaker; s < g->speaker + g->speakers; s++) {
+        if (!s->group || s->cluster == SIZE_MAX)
+            continue;
+        const struct raft_speaker *earlier = map_get(&latest, s->cluster);
+        if (earlier && earlier->group != s->group)
+            return true;
+        map_put(&latest, s->cluster, s);
+    }
+    return false;
 }
 
 bool raft_groups_apart(struct raft_groups *g, const struct raft_shared *shared, const struct raft_model *m)
@@ -340,17 +377,8 @@ bool raft_groups_apart(struct raft_groups *g, const struct raft_shared *shared, 
     processes_join(g, shared);
     lives_join(g, shared);
     members_join(g);
-    for (size_t i = 0; i < g->speakers; i++) {
-        if (is_alone(g, shared, &g->speaker[i]) && !is_founded(g, g->speaker[i].group))
-            groups_unite(g, 0, g->speaker[i].group);
-    }
-    for (size_t i = 0; i < g->speakers; i++) {
-        for (size_t before = 0; before < i; before++) {
-            if (is_mixed(&g->speaker[i], &g->speaker[before]))
-                return true;
-        }
-    }
-    return false;
+    loners_ungroup(g, shared);
+    return is_mixed(g);
 }
 
 void raft_groups_copy(struct raft_groups *to, const struct raft_groups *from)

@@ -43,13 +43,15 @@ static struct server *server_find(const struct servers *all, uint32_t process)
 /* A process in several Raft groups is known by its first node. Probed processes have no speaker: see identity.c. */
 static struct servers servers_list(const struct raft_groups *g, const struct raft_model *m)
 {
+    [[gnu::cleanup(map_fini)]] struct map seen = {};
     struct servers all = {.model = m};
     for (const struct raft_process *p = m->process; p < m->process + m->processes; p++) {
         const struct raft_node *n = p->node < 0 ? NULL : &m->node[p->node];
         const bool is_server = n && n->speaks && *n->id;
         const bool is_unnamed = !*p->self && strchr(p->name, '#');
-        if (!is_server || !is_unnamed || server_find(&all, p->number))
+        if (!is_server || !is_unnamed || map_get(&seen, p->number))
             continue;
+        map_put(&seen, p->number, &all);
 
         struct server s = {p, .id = n->id, .cluster = n->cluster};
         for (size_t i = 0; i < g->speakers; i++) {
