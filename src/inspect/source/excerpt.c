@@ -5,6 +5,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 
+#include "replay/improve.h"
 #include "store/derived.h"
 #include "util/alloc.h"
 #include "util/json_read.h"
@@ -218,8 +219,8 @@ void excerpts_store(const struct excerpts *all, struct store *s)
     char *text = derived_json_end(&json);
 
     char *stored = store_fact_text(s, EXCERPT_FACT);
-    if (written && strcmp(stored, text) != 0)
-        derived_fact_store(s, EXCERPT_FACT, text);
+    if (written && (!text_is(stored, text) || result_can_improve(s, EXCERPT_FACT, NULL)))
+        derived_store(s, &(struct derived_result){EXCERPT_FACT, .fact = {{EXCERPT_FACT, text}}}, NULL);
     free(stored);
     free(text);
 }
@@ -291,4 +292,7 @@ void excerpts_load(struct excerpts *all, struct store *s)
     char *text = store_fact_text(s, EXCERPT_FACT);
     excerpts_parse(all, text);
     free(text);
+    const bool can_improve = result_can_improve(s, EXCERPT_FACT, NULL);
+    for (size_t i = 0; can_improve && i < all->count; i++)
+        all->item[i]->has_replayed = false;
 }

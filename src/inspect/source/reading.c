@@ -87,8 +87,11 @@ void excerpts_complete_with(struct excerpts *all, struct inspector *in)
         struct excerpt *x = all->item[i];
         if (needs_replay(x, in->number) && lacks_go_path(x))
             go_path_find(x, s, in->go);
-        if (needs_replay(x, in->number) && x->lines)
-            *ARRAY_ADD(chosen, count) = x;
+        if (!needs_replay(x, in->number) || !x->lines)
+            continue;
+        for (size_t k = 0; k < x->lines; k++) /* They may have been read without debug information. */
+            x->line[k].values = 0;
+        *ARRAY_ADD(chosen, count) = x;
     }
     const bool is_read = count && values_read(chosen, count, in);
     for (size_t i = 0; i < count && is_read; i++) {

@@ -29,7 +29,8 @@ QUESTIONS = [
     ),
     *["why", "why", "why" + TRIAL, "log", "log", "ls --json", "ls --json"],
 ]
-CALLS = {"ptrace": 300, "interrupt": 300, "disk": 60, "kill": 60, "mmap": 60, "fork": 6}  # before a disturbance begins
+# The latest call at which a disturbance begins. A machine denies ptrace from the start.
+CALLS = {"ptrace": 1, "interrupt": 300, "disk": 60, "kill": 60, "mmap": 60, "fork": 6}
 
 drd, first_seed, seeds = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
 top = Path.cwd()
