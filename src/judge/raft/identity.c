@@ -38,8 +38,9 @@ static bool says_little(const struct raft_fact *fact)
 
 static uint64_t process_key(uint32_t number, uint32_t named_group, const char *self)
 {
-    const uint64_t numbers = (uint64_t)named_group << 32 | number;
-    return *self ? map_pair_key(numbers, map_text_key(self)) : numbers;
+    if (!named_group && !*self)
+        return number;
+    return map_pair_key((uint64_t)named_group << 32 | number, map_text_key(self));
 }
 
 struct raft_process *raft_process_find(const struct raft_model *m, uint32_t number, uint32_t named_group,
