@@ -191,6 +191,7 @@ struct raft_cluster {
     size_t first_incident, end_incident; /* and for their incidents */
     char doubt[256];           /* why it may be more than one group; "" if there is no doubt */
     struct raft_basis basis;        /* of a finished model */
+    bool has_had_breaks;            /* Otherwise its steps need not look at the breaks of the model. */
     bool states_roles;              /* A node has stated another role than follower. */
     uint64_t latest_change;         /* the highest index of a configuration */
     size_t view_node; /* the latest leader */

@@ -258,6 +258,7 @@ struct raft_break *break_add(struct step *s, enum raft_class class, enum raft_sp
     *b = (struct raft_break){.class = class, .at = step_witness(s, RAFT_HOW_SENT, true), .cluster = s->node->cluster,
                              .shape = "", .spoils = spoils, .term = term, .index = index, .count = 1,
                              .horizon = highest_term(s, term), .settled = settled_has(&s->cluster->settled, index)};
+    s->model->cluster[b->cluster].has_had_breaks = true;
     memcpy(b->peer, peer, strnlen(peer, sizeof b->peer - 1));
     repair_begin(s, b);
     in_hand_begin(s, b);

@@ -168,6 +168,6 @@ void electorate_see(struct step *s, struct votes *votes)
         v->first_vote = v->first_vote ?: v->last_line;
     if (f->kind == RAFT_FACT_TERM)
         claims_follow(s, votes, v);
-    if (votes->do_all_print)
+    if (votes->do_all_print && s->cluster->has_had_breaks)
         commits_follow(s, votes);
 }

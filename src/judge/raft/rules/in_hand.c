@@ -34,7 +34,9 @@ static void before(struct step *s, void *state)
     const struct raft_fact *f = s->fact;
     struct raft_model *m = s->model;
     (void)state;
-    const bool needs_answer = m->breaks && f->kind == RAFT_FACT_RECEIVED && f->message->term >= s->node->term;
+    if (!s->cluster->has_had_breaks)
+        return;
+    const bool needs_answer = f->kind == RAFT_FACT_RECEIVED && f->message->term >= s->node->term;
     const uint64_t key = needs_answer ? request_key(f->message, s->node->id) : 0;
     for (size_t i = 0; i < m->breaks; i++) {
         struct raft_break *b = &m->rule_break[i];

@@ -64,7 +64,7 @@ static void repair_check(const struct step *s, struct raft_break *b)
 static void after(struct step *s, void *state)
 {
     (void)state;
-    if (s->fact->kind == RAFT_FACT_RECEIVED)
+    if (s->fact->kind == RAFT_FACT_RECEIVED || !s->cluster->has_had_breaks)
         return;
     for (size_t i = 0; i < s->model->breaks; i++) {
         struct raft_break *b = &s->model->rule_break[i];
