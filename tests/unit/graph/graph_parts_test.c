@@ -10,12 +10,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "code/internal.h"
 #include "graph/decoder.h"
 #include "graph/image.h"
 #include "lib/check.h"
 #include "machine/confine.h"
 #include "store/mask.h"
 #include "util/temporary.h"
+#include "values/resolve.h"
 
 static void x86_need(void)
 {
@@ -95,7 +97,7 @@ static void the_cache_is_exact_bounded_and_without_secrets(void **state)
     assert_true(temporary_tree_create("graphs", directory, NULL) && !chdir(directory));
     struct store_process process = {.number = 1, .exe = directory + strlen(directory)};
     const struct run run = {store_create("run.drd", NULL), &process, 1};
-    struct graph_request r = {&run, 1, .cache = directory};
+    struct graph_request r = {&run, 1, &(struct code){.program = &(struct program){}}, .cache = directory};
     struct graph *g =
         graph_image_build(&(struct graph){.process = 1, .insn = (const void *)(uint64_t[8]){0}, .insns = 1},
                           &(struct op_ring){&(struct op){.value = 7}, 1, 1, 2});

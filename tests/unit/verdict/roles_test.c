@@ -7,7 +7,8 @@
 #include "raft/model.h"
 
 static struct raft_node node[2] = {{.name = "n1"}, {.name = "n2"}};
-static const struct raft_model model = {.node = node, .nodes = 2};
+static struct raft_cluster cluster = {.end_node = 2};
+static const struct raft_model model = {.node = node, .nodes = 2, .cluster = &cluster, .clusters = 1};
 
 static void at(struct roles *r, uint64_t time)
 {
