@@ -141,6 +141,7 @@ static bool check(struct conclusion *c, const struct run *run, const struct conc
     if (v->finding && conclusion_is_red(c)) /* They show which test a violation may have failed. */
         conclusion_tests(c, run);
     failed_tests_conclude(c, run);
+    client_gap_correct(c, run->store);
     if (states_option_is_set(run->store)) {
         aliases_find(c, run); /* A difference would move the failure to verdict.other, with its aliases. */
         states_conclude(c, run, request->purpose >= FOR_STACKS);
@@ -191,7 +192,6 @@ static bool account_add(struct conclusion *c, const struct run *run, const struc
     const struct account_options options = {.may_replay = request->purpose >= FOR_STACKS,
                                             .omits_passing_run = request->omits_passing_run,
                                             .is_exhaustive = request->is_exhaustive};
-    client_gap_correct(c, run->store);
     if (!conclusion_chain_extend(c, run, e))
         return false;
     verdict_steps_read(v, run->store);
@@ -245,6 +245,7 @@ static bool explain(struct conclusion *c, const struct run *run, struct conclusi
     if (may_replay)
         crash_explain(c, run);
     checked_conclude(c, run);
+    client_gap_correct(c, run->store); /* The test may have checked its own history. */
     subject_separate(c, run);
     if (may_have_waits(c) && !hangs_explain(c, run, may_replay ? WAITS_OF_ALL : WAITS_OF_HANG, e))
         return false;

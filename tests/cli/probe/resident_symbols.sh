@@ -18,8 +18,8 @@ debug_information='
     dwarf_decl_file dwarf_dieoffset dwarf_getlocations dwarf_lowpc instruction_read scopes_directory scopes_find unit_owner'
 # Only a test in another language than Go has a suite, or sets a node's fields.
 native_tests='
-    code_tests_file dwarf_getsrc_die nodes_suite operand_find rust_name scopes_declaration_file suite_has_program
-    suite_is_in_program suite_test_at tracer_memory tracer_unwinder unwinder_destroy unwinder_name unwinder_trace'
+    code_tests_file dwarf_getsrc_die operand_find rust_name scopes_declaration_file suite_has_program
+    suite_is_in_program suite_of suite_test_at tracer_memory tracer_unwinder unwinder_destroy unwinder_name unwinder_trace'
 # Errors and rare paths use these, and are left to drd. Some compiler flags bring __assert_fail and fopen64.
 c_library='
     __assert_fail exit fclose ferror fileno fmemopen fnmatch fopen fopen64 fprintf fputs fread fstat fstat64 munmap putc
@@ -30,7 +30,7 @@ drd_only='
     stream_next_wanted tracer_hit_was_queued tracer_mute_until tracer_queue_allow tracer_queue_by_object
     tracer_queue_calls tracer_queue_set tracer_queue_while
     mask_bytes mask_truncated stream_close stream_next stream_open tracer_read
-    fields_text plain_prefix_length'
+    basis_aid fields_text plain_prefix_length'
 
 symbols=$(nm -P "$1/drd_hook")
 echo "$symbols" | grep -q '^hook_enter ' || { echo "drd_hook has no symbol table"; exit 1; }
