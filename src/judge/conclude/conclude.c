@@ -36,7 +36,7 @@
 #include "util/units.h"
 #include "verdict/names.h"
 
-static const struct conclusion_request for_status = {FOR_STATUS};
+static const struct conclusion_request for_status = {.purpose = FOR_STATUS};
 
 /* ---- 1. gather ---- */
 
