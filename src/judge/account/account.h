@@ -126,7 +126,7 @@ struct account {
 };
 
 struct account_options {
-    bool may_replay;        /* The process is re-driven to the event where its stack tells more than its words. */
+    bool may_replay;        /* A replay gets the stack of the failure, if that says more than its message. */
     bool omits_passing_run; /* Otherwise the latest run of the same command that passed is compared. */
     bool is_exhaustive;     /* It has also what no page shows beside a violation of Raft: for JSON. */
 };
